@@ -11,6 +11,9 @@
 
 #define WAY	" daddr . meta l4proto . th dport"
 #define PORT	"meta l4proto . th dport"
+/* WAY for a set of intervals. There nft 1.0.6 swaps the byte order of the
+ * one-byte `meta l4proto`, an operation that newer kernels refuse. */
+#define RANGED	" daddr . ct protocol . th dport"
 
 /* A map of endpoints. There is one for each protocol, for nft 1.0.6 cannot read
  * back one whose data is `th dport`, the port of any. */
@@ -30,7 +33,7 @@ static const struct {
 	[SET_NEAR_PORTS] = { "near-ports", "map", PORT " : verdict;" },
 	[SET_REFUSED_PORTS] = { "refused-ports", "map", PORT " : verdict;" },
 	[SET_GUARDED] = { "guarded", "set", "FAMILY" WAY ";" },
-	[SET_RANGES] = { "ranges", "set", "FAMILY" WAY " . FAMILY saddr; "
+	[SET_RANGES] = { "ranges", "set", "FAMILY" RANGED " . FAMILY saddr; "
 	    "flags interval;" },
 	[SET_HAIRPIN] = { "hairpin", "set", "FAMILY saddr . FAMILY daddr;" },
 	[SET_CLUSTER] = { "cluster", "set", "FAMILY daddr; flags interval;" },
@@ -48,8 +51,8 @@ static const char hooks[] =
     "chain guard {\n"
     "  ip" WAY " vmap @refused4\n"
     "  ip6" WAY " vmap @refused6\n"
-    "  ip" WAY " @guarded4 ip" WAY " . ip saddr != @ranges4 drop\n"
-    "  ip6" WAY " @guarded6 ip6" WAY " . ip6 saddr != @ranges6 drop\n"
+    "  ip" WAY " @guarded4 ip" RANGED " . ip saddr != @ranges4 drop\n"
+    "  ip6" WAY " @guarded6 ip6" RANGED " . ip6 saddr != @ranges6 drop\n"
     "  fib daddr type local meta nfproto ipv4 " PORT " vmap @refused-ports4\n"
     "  fib daddr type local meta nfproto ipv6 " PORT " vmap @refused-ports6\n"
     "}\n"
