@@ -64,10 +64,11 @@ struct grpc_request {
 	void		*arg;
 };
 
-struct grpc_call *grpc_ask(struct http_pool *, const struct grpc_request *);
+PIN_API struct grpc_call *grpc_ask(struct http_pool *,
+	    const struct grpc_request *);
 void	grpc_end(struct grpc_call *);		/* nothing more is sent */
 /* Forgets the call; one that is not over is taken back. */
-void	grpc_close(PIN_OWN struct grpc_call **);
+PIN_API void grpc_close(PIN_OWN struct grpc_call **);
 /* Was there a server at all? What tells no connection from a failed call. */
 int	grpc_is_heard(const struct grpc_call *);
 
