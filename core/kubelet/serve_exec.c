@@ -15,8 +15,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/kubelet/pump.h"
 #include "core/net/http/parse.h"
+#include "core/net/pump.h"
 #include "core/net/remote/channels.h"
 
 #define COMMAND_MAX	4096		/* words */

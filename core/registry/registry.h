@@ -47,8 +47,8 @@ int	registry_pattern_fits(const char *pattern, const char *image);
 /* Those whose pattern fits the image (written out), the longest first. They
  * live as long as the keys. */
 #define REGISTRY_LOGINS_MAX	16	/* tried for one pull */
-uint32_t registry_keys_find(const struct registry_keys *, const char *image,
-	    struct registry_login out[REGISTRY_LOGINS_MAX]);
+PIN_API uint32_t registry_keys_find(const struct registry_keys *,
+	    const char *image, struct registry_login out[REGISTRY_LOGINS_MAX]);
 
 /* ---- pulling --------------------------------------------------------- */
 

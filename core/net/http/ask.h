@@ -55,10 +55,11 @@ struct http_request {
 
 struct http_pool;
 
-struct http_pool *http_pool_new(struct pin_loop *);
+PIN_API struct http_pool *http_pool_new(struct pin_loop *);
 /* Streams that are open go on. */
-void	http_pool_free(PIN_OWN struct http_pool **);
-struct pin_stream *http_ask(struct http_pool *, const struct http_request *);
+PIN_API void http_pool_free(PIN_OWN struct http_pool **);
+PIN_API struct pin_stream *http_ask(struct http_pool *,
+	    const struct http_request *);
 /* The fields behind the body, once a read has said 0. Only HTTP/2 has them.
  * They live as long as the stream. */
 const struct http_header *http_trailers(const struct pin_stream *,

@@ -17,11 +17,11 @@ struct url {
 	struct pin_str	 target;	/* path and query; in the URL */
 };
 
-int	url_parse(const char *text, struct url *, struct pin_err *);
+PIN_API int url_parse(const char *text, struct url *, struct pin_err *);
 /* "host:port" or "[address]:port". */
 int	url_place(const char *text, char host[URL_HOST_MAX], uint16_t *port,
 	    struct pin_err *);
 /* 1: an address that needs no look-up; else the family is 0. */
-int	url_address(const char *host, uint16_t port, struct pin_addr *);
+PIN_API int url_address(const char *host, uint16_t port, struct pin_addr *);
 
 #endif

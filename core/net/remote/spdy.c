@@ -39,7 +39,7 @@ struct spdy {
 	uint32_t	 nlanes, lanes_max, last_id;
 	uint32_t	 data_id, data_left; /* of the DATA frame at work */
 	uint8_t		 in_data, is_last, has_windows, has_replied;
-	uint8_t		 is_freed, is_told, is_working, pad;
+	uint8_t		 is_freed, is_told, is_working, is_client;
 	const char	*why;
 };
 
@@ -386,7 +386,7 @@ on_control(struct spdy *s, uint32_t type, uint32_t flags, const char *p,
 	if (type == SETTINGS)
 		return (on_settings(s, p, len));
 	if (type == SYN_REPLY)
-		return (broken(s, "a reply to nothing"));
+		return (s->is_client ? 1 : broken(s, "a reply to nothing"));
 	if (type != RST_STREAM && type != PING && type != WINDOW_UPDATE)
 		return (1);		/* GOAWAY: it will close, too */
 	if (len != (type == PING ? 4 : 8))
@@ -395,11 +395,14 @@ on_control(struct spdy *s, uint32_t type, uint32_t flags, const char *p,
 		return (on_window(s, number_at(p) & 0x7fffffffu,
 		    number_at(p + 4)));
 	if (type == PING) {
-		if (number_at(p) % 2 == 1)	/* theirs */
+		if (number_at(p) % 2 != s->is_client)	/* theirs */
 			(void)put_number(control(s, PING, 4), number_at(p));
 		return (1);
 	}
 	l = *place_of(s, number_at(p) & 0x7fffffffu);
+	/* Go's servers finish by resetting: what they sent before is valid. */
+	if (l != NULL && s->is_client)
+		lane_hear_end(l);
 	if (l != NULL)
 		s->held -= lane_reset(l, "the client reset the stream");
 	return (1);
@@ -573,6 +576,26 @@ spdy_new(struct pin_stream *stream, struct pin_loop *loop, uint32_t lanes_max,
 	pin_timer_init(&s->late, loop, on_late);
 	line_open(&s->line, stream, loop, work, s);
 	return (s);
+}
+
+struct pin_stream *
+spdy_open(struct spdy *s, const char *type)
+{
+	char head[SPDY_TYPE_HEAD_MAX], *p;
+	size_t len = spdy_type_head(head, type, s->last_id == 0);
+	struct lane *l;
+
+	s->is_client = 1;
+	s->last_id += s->last_id == 0 ? 1 : 2;
+	l = lane_new(s->line.soon.loop, &lane_ops, s, s->last_id);
+	l->window = s->first_window;
+	l->is_mild = 1;
+	*place_of(s, l->id) = l;
+	s->nlanes++;
+	p = put_number(control(s, SYN_STREAM, 10 + len), l->id);
+	memset(p, 0, 6);	/* associated stream, priority, slot */
+	memcpy(p + 6, head, len);
+	return (lane_stream(l));
 }
 
 static void

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause
  *
- * spdy.h -- the server's side of SPDY/3.1, as far as clients of Kubernetes use
- * it: streams that the client opens, each way with an end of its own.
+ * spdy.h -- SPDY/3.1 as far as Kubernetes uses it, mostly the server's side:
+ * streams that the client opens, each way with an end of its own.
  * Threads: the stream's loop.
  * Contract: the SPDY/3.1 draft. Their library (moby/spdystream) knows no flow
  * control: it sends at once whatever it has, and a WINDOW_UPDATE only fills its
@@ -35,12 +35,15 @@ struct spdy_events {
 	void	(*over)(void *arg, const char *why);
 };
 
-struct spdy	*spdy_new(PIN_OWN struct pin_stream *, struct pin_loop *,
-		    uint32_t lanes_max, const struct spdy_events *, void *arg);
+PIN_API struct spdy *spdy_new(PIN_OWN struct pin_stream *, struct pin_loop *,
+	    uint32_t lanes_max, const struct spdy_events *, void *arg);
+/* For the client's side, where lanes_max is 0 and `opened` never comes: opens a
+ * stream with this streamType. Call it right after spdy_new. */
+PIN_API struct pin_stream *spdy_open(struct spdy *, const char *type);
 /* Lanes that are open break, but tell the client an end. What was written goes
  * out, then the client has SPDY_LINGER_MS to go first. */
 void		 spdy_finish(PIN_OWN struct spdy **);
 /* At once, after what can be written now. */
-void		 spdy_free(PIN_OWN struct spdy **);
+PIN_API void spdy_free(PIN_OWN struct spdy **);
 
 #endif

@@ -166,3 +166,29 @@ spdy_nothing(char to[SPDY_NOTHING_MAX], int is_first)
 	memcpy(to, block + skip, sizeof(block) - skip);
 	return (sizeof(block) - skip);
 }
+
+size_t
+spdy_type_head(char to[SPDY_TYPE_HEAD_MAX], const char *type, int is_first)
+{
+	/* One field, its name, and three bytes of its value's length. */
+	static const char field[] = "\0\0\0\1" "\0\0\0\12streamtype" "\0\0\0";
+	struct pin_str value = pin_str(type);
+	char value_len = (char)value.len;
+	size_t stored = sizeof(field) + value.len, len = 0;
+	const char block[] = { 0, (char)stored, 0, (char)~stored, (char)0xff };
+	const struct pin_str parts[] = {
+		{ "\x78\x01", is_first ? 2 : 0 },
+		{ block, sizeof(block) },
+		PIN_STR(field),
+		{ &value_len, 1 },
+		value,
+		PIN_STR("\0\0\0\xff\xff"),
+	};
+
+	for (size_t i = 0; i < PIN_LEN(parts); i++) {
+		PIN_ASSERT(len + parts[i].len <= SPDY_TYPE_HEAD_MAX);
+		memcpy(to + len, parts[i].p, parts[i].len);
+		len += parts[i].len;
+	}
+	return (len);
+}

@@ -36,5 +36,9 @@ struct pin_str spdy_value(const struct spdy_head *, const char *name);
 /* An empty block of ours; is_first: of the connection. Returns its length. */
 #define SPDY_NOTHING_MAX	16u
 size_t	spdy_nothing(char to[SPDY_NOTHING_MAX], int is_first);
+/* The same with one field, streamType. */
+#define SPDY_TYPE_HEAD_MAX	64u
+size_t	spdy_type_head(char to[SPDY_TYPE_HEAD_MAX], const char *type,
+	    int is_first);
 
 #endif

@@ -2,7 +2,7 @@
  *
  * pump.c -- see pump.h.
  * Contract: pump.h. */
-#include "core/kubelet/pump.h"
+#include "core/net/pump.h"
 
 #include <stdlib.h>
 #include <string.h>
