@@ -6,7 +6,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 /* What containerd gives a container that asks for nothing. */
 static const char *const caps_default[] = {
@@ -14,36 +13,6 @@ static const char *const caps_default[] = {
 	"SETGID", "SETUID", "SETFCAP", "SETPCAP", "NET_BIND_SERVICE",
 	"SYS_CHROOT", "KILL", "AUDIT_WRITE",
 };
-
-/* In the kernel's order. */
-static const char *const caps_all[] = {
-	"CHOWN", "DAC_OVERRIDE", "DAC_READ_SEARCH", "FOWNER", "FSETID",
-	"KILL", "SETGID", "SETUID", "SETPCAP", "LINUX_IMMUTABLE",
-	"NET_BIND_SERVICE", "NET_BROADCAST", "NET_ADMIN", "NET_RAW",
-	"IPC_LOCK", "IPC_OWNER", "SYS_MODULE", "SYS_RAWIO", "SYS_CHROOT",
-	"SYS_PTRACE", "SYS_PACCT", "SYS_ADMIN", "SYS_BOOT", "SYS_NICE",
-	"SYS_RESOURCE", "SYS_TIME", "SYS_TTY_CONFIG", "MKNOD", "LEASE",
-	"AUDIT_WRITE", "AUDIT_CONTROL", "SETFCAP", "MAC_OVERRIDE",
-	"MAC_ADMIN", "SYSLOG", "WAKE_ALARM", "BLOCK_SUSPEND", "AUDIT_READ",
-	"PERFMON", "BPF", "CHECKPOINT_RESTORE",
-};
-
-/* "NET_ADMIN", "CAP_NET_ADMIN", "net_admin": a name as the kernel's. */
-static struct pin_str
-cap_name(struct pin_str s)
-{
-	if (s.len > 4 && strncasecmp(s.p, "CAP_", 4) == 0) {
-		s.p += 4;
-		s.len -= 4;
-	}
-	return (s);
-}
-
-static int
-is_cap(struct pin_str s, const char *cap)
-{
-	return (s.len == strlen(cap) && strncasecmp(s.p, cap, s.len) == 0);
-}
 
 /* Is cap in a list of the pod, or "ALL"? */
 static int
@@ -55,46 +24,11 @@ listed(const struct pin_obj *o, pin_node list, const char *cap, int *all)
 
 	*all = 0;
 	for (n = pin_obj_first(o, list); n != 0; n = pin_obj_next(o, n)) {
-		s = cap_name(pin_obj_str(o, n));
-		*all |= is_cap(s, "ALL");
-		found |= is_cap(s, cap);
+		s = runtime_cap_name(pin_obj_str(o, n));
+		*all |= runtime_cap_is(s, "ALL");
+		found |= runtime_cap_is(s, cap);
 	}
 	return (found);
-}
-
-/* A name nobody knows would be passed over in silence. */
-static int
-check_caps(const struct pin_obj *o, pin_node caps, const char *what,
-    struct pin_err *err)
-{
-	pin_node n = pin_obj_first(o, pin_obj_get(o, caps, what));
-	struct pin_str s;
-	size_t i;
-
-	for (; n != 0; n = pin_obj_next(o, n)) {
-		s = cap_name(pin_obj_str(o, n));
-		for (i = 0; i < PIN_LEN(caps_all); i++)
-			if (is_cap(s, caps_all[i]))
-				break;
-		if (i == PIN_LEN(caps_all) && !is_cap(s, "ALL"))
-			return (pin_err_set(err, PIN_EINVALID, "security"
-			    "Context.capabilities.%s: " PIN_SFMT " is no "
-			    "capability", what, PIN_SARG(pin_obj_str(o, n))));
-	}
-	return (PIN_OK);
-}
-
-int
-oci_check_caps(const struct oci_start *s, struct pin_err *err)
-{
-	const struct pin_obj *o = s->c->pod;
-	pin_node caps = o != NULL ? pin_obj_get(o, s->sec, "capabilities") : 0;
-	int rc = PIN_OK;
-
-	if (caps != 0)
-		rc = check_caps(o, caps, "add", err);
-	return (caps == 0 || rc != PIN_OK ? rc : check_caps(o, caps, "drop",
-	    err));
 }
 
 static int
@@ -112,7 +46,7 @@ is_among_all(const char *cap)
 {
 	uint32_t i = 0;
 
-	while (i < PIN_LEN(caps_all) && strcmp(caps_all[i], cap) != 0)
+	while (i < RUNTIME_CAPS && strcmp(runtime_caps[i], cap) != 0)
 		i++;
 	return (oci_os_has_cap(i));
 }
@@ -166,10 +100,10 @@ put_caps(const struct oci_start *s, struct pin_out *out, const char *set)
 	uint32_t n = 0;
 
 	pin_out_printf(out, "\"%s\":[", set);
-	for (size_t i = 0; i < PIN_LEN(caps_all); i++)
-		if (oci_has_cap(s, caps_all[i]))
+	for (size_t i = 0; i < RUNTIME_CAPS; i++)
+		if (oci_has_cap(s, runtime_caps[i]))
 			pin_out_printf(out, "%s\"CAP_%s\"", n++ > 0 ? "," : "",
-			    caps_all[i]);
+			    runtime_caps[i]);
 	pin_out_char(out, ']');
 }
 

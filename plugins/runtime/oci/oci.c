@@ -262,7 +262,7 @@ refuse(const struct oci_start *s, struct pin_err *err)
 	if (rc == PIN_OK)
 		rc = check_sysctls(s, err);
 	if (rc == PIN_OK)
-		rc = oci_check_caps(s, err);
+		rc = runtime_check_caps(c, err);
 	if (rc == PIN_OK)
 		rc = runtime_refuse(c, "oci", err);
 	return (rc == PIN_OK ? runtime_refuse_root(c, s->user.uid, err) : rc);

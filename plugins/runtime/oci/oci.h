@@ -7,6 +7,7 @@
 #define OCI_H
 
 #include "plugins/runtime/common/cgroup.h"
+#include "plugins/runtime/common/confine.h"
 #include "plugins/runtime/common/pod.h"
 
 #define OCI_CONFIG_MAX	((size_t)4 << 20)	/* bytes of config.json */
@@ -85,8 +86,6 @@ int	oci_exec_session(struct oci *, const char *id, struct pin_session *,
 void	oci_put_strings(struct pin_out *, const char *const *);
 int	oci_has_terminal(const struct oci_start *);
 int	oci_pod_says(const struct oci_start *, const char *key);
-/* PIN_EINVALID names what is in the lists of the pod and is none. */
-int	oci_check_caps(const struct oci_start *, struct pin_err *);
 int	oci_has_cap(const struct oci_start *, const char *cap);
 
 /* run.c: a short command to its end. PIN_EIO: it failed, with its words. */

@@ -483,13 +483,6 @@ put_devices(const struct pin_container *c, struct pin_out *out)
 	pin_out_char(out, ']');
 }
 
-static const char *const masked = ",\"maskedPaths\":[\"/proc/acpi\","
-    "\"/proc/asound\",\"/proc/interrupts\",\"/proc/kcore\",\"/proc/keys\","
-    "\"/proc/latency_stats\",\"/proc/timer_list\",\"/proc/timer_stats\","
-    "\"/proc/sched_debug\",\"/proc/scsi\",\"/sys/firmware\","
-    "\"/sys/devices/virtual/powercap\"],\"readonlyPaths\":[\"/proc/bus\","
-    "\"/proc/fs\",\"/proc/irq\",\"/proc/sys\",\"/proc/sysrq-trigger\"]";
-
 int
 oci_os_config(const struct oci_start *s, const char *dir, struct pin_out *out,
     struct pin_err *err)
@@ -511,8 +504,12 @@ oci_os_config(const struct oci_start *s, const char *dir, struct pin_out *out,
 	put_sysctls(s, out);
 	put_resources(s, out);
 	put_devices(s->c, out);
-	if (!unmasked)
-		pin_out_cstr(out, masked);
+	if (!unmasked) {
+		pin_out_cstr(out, ",\"maskedPaths\":");
+		oci_put_strings(out, runtime_masked_paths);
+		pin_out_cstr(out, ",\"readonlyPaths\":");
+		oci_put_strings(out, runtime_read_only_paths);
+	}
 	oci_os_put_seccomp(s, out);
 	pin_out_char(out, '}');
 	return (rc);
