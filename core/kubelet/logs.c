@@ -32,7 +32,7 @@ struct stream {
 	int		 nnext;
 	int		 follow, stamps, waiting;
 	int64_t		 tail, limit;	/* -1: all */
-	char		 since[PIN_TIME_TEXT_MAX];
+	int64_t		 since_s;	/* 0: from the beginning */
 	char		 uid[64], name[64];
 	uint32_t	 attempt;
 	size_t		 have;
@@ -81,14 +81,17 @@ static void
 put_line(struct stream *s, struct pin_out *o, const char *p, size_t len)
 {
 	const char *a = memchr(p, ' ', len), *b, *c;
-	size_t n;
+	struct pin_str stamp;
+	int64_t at;
 
 	if (a == NULL || (b = memchr(a + 1, ' ', len - (size_t)(a + 1 - p))) ==
 	    NULL || (c = memchr(b + 1, ' ', len - (size_t)(b + 1 - p))) ==
 	    NULL)
 		return;
-	n = strlen(s->since);
-	if (n > 0 && strncmp(p, s->since, n - 1) < 0)
+	/* Not compared as text: containerd writes its local time. */
+	stamp = (struct pin_str){ p, (size_t)(a - p) };
+	if (s->since_s != 0 && pin_time_parse(stamp, &at, NULL) == PIN_OK &&
+	    at < s->since_s)
 		return;
 	if (s->stamps)
 		pin_out_put(o, p, (size_t)(a - p) + 1);
@@ -295,11 +298,10 @@ query(struct stream *s)
 	s->tail = query_number(s, "tailLines", -1);
 	s->limit = query_number(s, "limitBytes", -1);
 	if (at >= 0)
-		(void)pin_time_format(pin_host_wall(s->k->host) /
-		    1000000000 - at, s->since);
+		s->since_s = pin_host_wall(s->k->host) / 1000000000 - at;
 	else if (http_query_value(s->ex->arena, s->ex->head.query,
 	    "sinceTime", &text) && pin_time_parse(text, &at, NULL) == PIN_OK)
-		(void)pin_time_format(at, s->since);
+		s->since_s = at;
 }
 
 static void
