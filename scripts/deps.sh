@@ -15,6 +15,8 @@ apt_test='clang libclang-rt-dev curl jq openssl procps unzip runc crun python3
     python3-pip clang-tidy shellcheck mypy skopeo umoci iproute2 nftables
     iptables conntrack docker-registry containernetworking-plugins'
 [ "$(uname -m)" != x86_64 ] || apt_test="$apt_test qemu-system-x86"
+# Docker's containerd.io brings the same program and conflicts with Debian's.
+command -v containerd > /dev/null || apt_test="$apt_test containerd"
 apt_run='curl busybox-static'
 apt_root='crun nftables'		# runtime oci, network bridge: take root
 

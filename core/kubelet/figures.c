@@ -259,6 +259,9 @@ measure_disks(struct figures *f)
 
 		if (c->now.layer[0] != '\0')
 			disks_use(f->k->disks, c->now.layer, &c->layer);
+		else if (c->now.layer_bytes > 0)
+			c->layer = (struct disk_use){ c->now.layer_bytes,
+			    c->now.layer_inodes };
 		snprintf(path, sizeof(path), "%s/pods/%s/%s", f->k->data,
 		    f->pods[c->pod].uid, c->name);
 		disks_use(f->k->disks, path, &c->logs);

@@ -31,6 +31,27 @@ on_line(void *arg, const char *line)
 	pin_log(arg, PIN_LOG_INFO, "%s", line);
 }
 
+/* The node's store, then those that runtimes keep themselves. */
+static int
+collect_everywhere(struct kubelet *k, struct image_collect *c,
+    struct pin_err *err)
+{
+	int rc = image_collect(k->host, k->data, c, err);
+
+	for (uint32_t i = 0; i < k->nrt; i++) {
+		struct pin_image_collect own = { .size = sizeof(own),
+		    .high = c->high, .low = c->low,
+		    .min_age_ns = c->min_age_ns };
+
+		if (PIN_HAS(k->rt[i].ops, collect) &&
+		    k->rt[i].ops->collect(k->rt[i].self, &own, err) != PIN_OK)
+			rc = err->code;
+		c->wanted += own.wanted;
+		c->freed += own.freed;
+	}
+	return (rc);
+}
+
 static void
 collect(struct pin_work *w)
 {
@@ -45,7 +66,7 @@ collect(struct pin_work *w)
 	c.high = config.high;
 	c.low = config.low;
 	c.min_age_ns = config.min_age_ms * MS_NS;
-	rc = image_collect(im->k->host, im->k->data, &c, &err);
+	rc = collect_everywhere(im->k, &c, &err);
 	if (rc == PIN_OK && c.freed < c.wanted) {
 		rc = pin_err_set(&err, PIN_ENOSPACE, "Failed to garbage "
 		    "collect required amount of images. Attempted to free "
@@ -67,7 +88,7 @@ images_free_disk(struct kubelet *k)
 	struct image_collect all = { .said = on_line, .arg = k->host };
 	struct pin_err err = PIN_ERR_INIT;
 
-	if (image_collect(k->host, k->data, &all, &err) != PIN_OK)
+	if (collect_everywhere(k, &all, &err) != PIN_OK)
 		pin_log(k->host, PIN_LOG_WARN, "images: %s", err.text);
 }
 
@@ -178,6 +199,15 @@ on_image(void *arg, const struct image_row *row)
 	put_name(&t->names, row->name);
 }
 
+static void
+on_runtime_image(void *arg, const char *id, const char *name, uint64_t bytes)
+{
+	struct image_row row = { .name = name, .id = id, .resolved = "",
+	    .size = bytes };
+
+	on_image(arg, &row);
+}
+
 static int
 by_size(const void *a, const void *b)
 {
@@ -192,6 +222,10 @@ images_write(const struct kubelet *k, struct pin_out *o)
 	struct list l = { 0 };
 
 	(void)image_list(k->host, k->data, on_image, &l, NULL);
+	for (uint32_t i = 0; i < k->nrt; i++)
+		if (PIN_HAS(k->rt[i].ops, images))
+			(void)k->rt[i].ops->images(k->rt[i].self,
+			    on_runtime_image, &l, NULL);
 	if (l.n > 0)
 		qsort(l.image, l.n, sizeof(*l.image), by_size);
 	pin_out_cstr(o, ",\"images\":[");

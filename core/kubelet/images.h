@@ -18,7 +18,7 @@ void	images_changed(struct kubelet *);	/* one has come */
 /* All that no container uses go, for the disk is full. Blocks; any thread but
  * the loop. */
 void	images_free_disk(struct kubelet *);
-/* `,"images":[...]` of the Node's status. Any thread. */
+/* `,"images":[...]` of the Node's status. Blocks, as above. */
 void	images_write(const struct kubelet *, struct pin_out *);
 
 #endif

@@ -268,6 +268,8 @@ struct kubelet {
 	struct api_call	 endpoints_call;	/* links.c */
 	uint32_t	 nbusy, pad_busy;
 	struct pin_work	 orphan_work;
+	struct pin_timer orphan_timer;
+	int		 orphans_remain;	/* a runtime was away */
 	struct knode	*self;		/* node.c */
 	struct manifests *manifests;	/* manifests.h; NULL: no folder */
 	struct mirrors	*mirrors;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/kubelet/kubelet_int.h"
+#include "core/kubelet/sandbox.h"
 
 #define ASK_MS	200		/* what the plugin waits for may be there */
 
@@ -39,6 +40,21 @@ wait_for_net(struct kpod *pod, const struct pin_err *err)
 	pod_wake_in(pod, KUBELET_RETRY_MS);
 }
 
+static int
+make_by_runtime(struct kpod *pod)
+{
+	struct pin_err err = PIN_ERR_INIT;
+	int rc = sandbox_make(pod, &err);
+
+	if (rc == PIN_OK)
+		pod->net_awaits_at = 0;
+	else if (rc == PIN_EINVALID)
+		event_pod(pod, NULL, 1, KUBELET_REFUSED, "%s", err.text);
+	else
+		wait_for_net(pod, &err);
+	return (rc == PIN_OK);
+}
+
 int
 pod_net_make(struct kpod *pod)
 {
@@ -49,6 +65,8 @@ pod_net_make(struct kpod *pod)
 	    .is_running = pod_running(pod) > 0 };
 	struct pin_err err = PIN_ERR_INIT;
 
+	if (pod_has_sandbox(pod))
+		return (make_by_runtime(pod));
 	if (pod->networked)
 		return (1);
 	n.host_network = (uint32_t)pin_obj_true(pod->obj, pin_obj_at(
@@ -69,6 +87,8 @@ pod_net_end(struct kpod *pod, struct pin_err *err)
 	struct pin_pod_net n = { .size = sizeof(n), .uid = pod->uid,
 	    .namespace = pod->ns, .name = pod->name };
 
+	if (pod_has_sandbox(pod))
+		return (pod->rt->sandbox_end(pod->rt_self, pod->uid, err));
 	return (pod->k->net->teardown(pod->k->net_self, &n, err));
 }
 

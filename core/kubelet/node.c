@@ -15,6 +15,7 @@
 
 #include "core/kubelet/folders.h"
 #include "core/kubelet/kubelet_int.h"
+#include "core/kubelet/sandbox.h"
 #include "lib/timefmt/timefmt.h"
 
 #define NS	INT64_C(1000000000)
@@ -37,7 +38,33 @@ struct knode {
 	int64_t		 renewed_s;	/* the Lease, last */
 	char		 uid[64];	/* "": not known yet */
 	struct pin_buf	*object;	/* as the API server has it */
+	char		 pod_cidrs[POD_CIDRS_MAX];	/* under k->lock */
 };
+
+/* ---- pod ranges -------------------------------------------------- */
+
+static void
+note_pod_cidrs(struct knode *n, const struct pin_obj *o)
+{
+	pin_node all = pin_obj_at(o, pin_obj_root(o), "spec", "podCIDRs", NULL);
+	pin_node head = pin_obj_first(o, all);
+	/* There is at most one for each address family. */
+	struct pin_str first = pin_obj_str(o, head);
+	struct pin_str second = pin_obj_str(o, pin_obj_next(o, head));
+
+	pthread_mutex_lock(&n->k->lock);
+	snprintf(n->pod_cidrs, sizeof(n->pod_cidrs), PIN_SFMT "%s" PIN_SFMT,
+	    PIN_SARG(first), second.len > 0 ? "," : "", PIN_SARG(second));
+	pthread_mutex_unlock(&n->k->lock);
+}
+
+void
+node_pod_cidrs(struct kubelet *k, char out[POD_CIDRS_MAX])
+{
+	pthread_mutex_lock(&k->lock);
+	memcpy(out, k->self->pod_cidrs, POD_CIDRS_MAX);
+	pthread_mutex_unlock(&k->lock);
+}
 
 /* ---- registration, status ---------------------------------------- */
 
@@ -358,6 +385,7 @@ on_event(struct informer_user *u, const struct informer_event *ev)
 		return;
 	}
 	n->object = pin_buf_get(e->buf);
+	note_pod_cidrs(n, ev->object);
 	(void)str_copy(n->uid, sizeof(n->uid), pin_obj_str(ev->object,
 	    pin_obj_at(ev->object, pin_obj_root(ev->object), "metadata",
 	    "uid", NULL)));

@@ -140,7 +140,7 @@ ended_on_loop(struct pin_msg *msg)
 	struct kpod *pod;
 
 	/* An id begins with the uid of its pod. */
-	pod = strlen(e->id) > 36 ? pods_find(e->k, e->id, 36) : NULL;
+	pod = strlen(e->id) >= 36 ? pods_find(e->k, e->id, 36) : NULL;
 	if (pod != NULL)
 		pods_kick(pod);
 	free(e);
@@ -150,11 +150,18 @@ void
 pods_exited(void *arg, const struct pin_container_state *s)
 {
 	struct ended *e = pin_xcalloc(1, sizeof(*e));
+	struct kubelet *k = arg;
 
-	e->k = arg;
+	e->k = k;
 	e->msg.fn = ended_on_loop;
 	snprintf(e->id, sizeof(e->id), "%s", s->id);
-	pin_loop_post(e->k->loop, &e->msg);
+	/* The runtimes' threads outlive the loop. */
+	pthread_mutex_lock(&k->lock);
+	if (atomic_load(&k->stopping))
+		free(e);
+	else
+		pin_loop_post(k->loop, &e->msg);
+	pthread_mutex_unlock(&k->lock);
 }
 
 /* The worker of that pod waits for `start`. */
@@ -216,7 +223,7 @@ orphan_dir(void *arg, const char *name)
 	return (0);
 }
 
-/* Networks of pods that went while no agent was there. */
+/* Networks and sandboxes of pods that went while no agent was there. */
 static void
 orphan_networks(struct kubelet *k)
 {
@@ -225,8 +232,6 @@ orphan_networks(struct kubelet *k)
 	char (*held)[64] = NULL;
 	uint32_t n = 0, i;
 
-	if (!PIN_HAS(k->net, known))
-		return;
 	pthread_mutex_lock(&k->lock);
 	for (pod = k->pods; pod != NULL; pod = pod->next) {
 		held = pin_xrealloc(held, (n + 1) * sizeof(*held));
@@ -236,7 +241,20 @@ orphan_networks(struct kubelet *k)
 	uids = pin_xcalloc(n + 1, sizeof(*uids));
 	for (i = 0; i < n; i++)
 		uids[i] = held[i];
-	k->net->known(k->net_self, uids, n);
+	if (PIN_HAS(k->net, known) && !k->orphans_remain)
+		k->net->known(k->net_self, uids, n);
+	k->orphans_remain = 0;
+	for (i = 0; i < k->nrt; i++) {
+		const struct pin_runtime_ops *rt = k->rt[i].ops;
+		struct pin_err err = PIN_ERR_INIT;
+
+		if (!PIN_HAS(rt, known) ||
+		    rt->known(k->rt[i].self, uids, n, &err) == PIN_OK)
+			continue;
+		k->orphans_remain = 1;
+		if (err.code != PIN_EUNAVAIL)
+			pin_log(k->host, PIN_LOG_WARN, "%s", err.text);
+	}
 	free(uids);
 	free(held);
 }
@@ -267,14 +285,32 @@ orphans_run(struct pin_work *w)
 	}
 	free(f.id);
 	orphan_networks(k);
+	if (k->orphans_remain)		/* they may still use their volumes */
+		return;
 	snprintf(dir, sizeof(dir), "%s/pods", k->data);
 	(void)pin_path_list(k->host, dir, orphan_dir, k, NULL);
 }
 
 static void
+orphans_retry(struct pin_timer *t)
+{
+	struct kubelet *k = (struct kubelet *)(void *)((char *)t -
+	    offsetof(struct kubelet, orphan_timer));
+
+	pin_work_start(&k->orphan_work);
+}
+
+static void
 orphans_done(struct pin_work *w)
 {
-	(void)w;
+	struct kubelet *k = (struct kubelet *)(void *)((char *)w -
+	    offsetof(struct kubelet, orphan_work));
+
+	if (k->orphans_remain) {
+		if (!atomic_load(&k->stopping))
+			pin_timer_start(&k->orphan_timer, KUBELET_RETRY_MS);
+		return;
+	}
 }
 
 /* While the node was silent a controller may have said that its pods are not
@@ -455,6 +491,7 @@ pods_start(struct kubelet *k)
 
 	(void)snprintf(what, sizeof(what), "pods?fieldSelector="
 	    "spec.nodeName%%3D%s", k->node);
+	pin_timer_init(&k->orphan_timer, k->loop, orphans_retry);
 	k->pods_user = (struct informer_user){ .event = on_event,
 	    .synced = on_synced, .arg = k };
 	informer_open(k->informers, "", "v1", what, &k->pods_user);
@@ -466,6 +503,7 @@ pods_stop(struct kubelet *k)
 	struct kpod *pod;
 
 	informer_close(&k->pods_user);
+	pin_timer_stop(&k->orphan_timer);
 	care_stop_all(k);
 	for (pod = k->pods; pod != NULL; pod = pod->next) {
 		pin_timer_stop(&pod->timer);

@@ -276,6 +276,10 @@ decide(struct kpod *pod, struct kcontainer *c, const char *image,
 	if (image_name(image, name, &err) != PIN_OK)
 		return (bad_name(pod, c, image, &err));
 	here = is_here(pod, c, image, &err);
+	if (!here && err.code == PIN_EUNAVAIL) {
+		pod_wake_in(pod, KUBELET_RETRY_MS);
+		return (hold(pod, c, "ImageInspectError", err.text));
+	}
 	if (here && strcmp(c->image_id, image) == 0)
 		return (ready(c));		/* of no registry */
 	if (here && strcmp(policy, "Always") != 0) {

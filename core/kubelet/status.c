@@ -10,6 +10,7 @@
 #include "core/image/image.h"
 #include "core/kubelet/care.h"
 #include "core/kubelet/pressure.h"
+#include "core/kubelet/sandbox.h"
 #include "lib/timefmt/timefmt.h"
 
 #define NS	INT64_C(1000000000)
@@ -244,6 +245,8 @@ mounts(struct pin_out *o, const struct kpod *pod, const struct kcontainer *c)
 			    words[i])));
 		}
 		all = pin_obj_str(p, pin_obj_get(p, m, "recursiveReadOnly"));
+		if (pod_has_sandbox(pod))	/* IfPossible: it is not */
+			all = PIN_STR_NONE;
 		if (pin_obj_true(p, pin_obj_get(p, m, "readOnly")))
 			pin_out_printf(o, ",\"readOnly\":true,"
 			    "\"recursiveReadOnly\":\"%s\"", all.len == 0 ||

@@ -17,6 +17,7 @@
 #include "core/kubelet/pull.h"
 #include "core/kubelet/shutdown.h"
 #include "core/kubelet/pressure.h"
+#include "core/kubelet/sandbox.h"
 #include "lib/timefmt/timefmt.h"
 
 #define NS	INT64_C(1000000000)
@@ -232,6 +233,8 @@ meet(struct kpod *pod)
 		pod->c = pin_xcalloc(KUBELET_CONTAINERS_MAX,
 		    sizeof(*pod->c));
 		rc = choose_runtime(pod, &err);
+		if (rc == PIN_OK)
+			rc = sandbox_check_runtime(pod);
 		if (rc != PIN_OK && rc != PIN_EINVALID && rc !=
 		    PIN_ENOTFOUND) {
 			free(pod->c);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause
  *
  * runtime.h -- how a container runs: as processes of the node (process), by
- * an OCI runtime (oci).
+ * an OCI runtime (oci), by a daemon such as containerd (cri).
  * Threads: start, kill, remove, image and list on the work pool, several at
  * once for different containers, may block until their deadline; `run`, `exec`,
  * `talk` and `stats` on other threads of the agent's, several at once also for
@@ -12,10 +12,11 @@
 #ifndef PINTLE_RUNTIME_H
 #define PINTLE_RUNTIME_H
 
+#include <pintle/network.h>
 #include <pintle/object.h>
 #include <pintle/plugin.h>
 
-#define PIN_RUNTIME_ABI		PIN_ABI(1, 7) /* history: docs/abi/runtime.md */
+#define PIN_RUNTIME_ABI		PIN_ABI(1, 8) /* history: docs/abi/runtime.md */
 
 #define PIN_MOUNTS_MAX		64
 
@@ -203,6 +204,8 @@ struct pin_container_stats {
 	/* The directory with what it has written beside its volumes; "": it
 	 * has none of its own. */
 	char		 layer[512];
+	/* Since 1.8: its size, from a runtime that does not show it. */
+	int64_t		 layer_bytes, layer_inodes;
 };
 /* PIN_ENOTFOUND: it does not run. */
 typedef int pin_runtime_stats_fn(void *self, const char *id,
@@ -250,6 +253,50 @@ struct pin_container_limits {
 typedef int pin_runtime_update_fn(void *self, const char *id,
     const struct pin_container_limits *, struct pin_err *);
 
+/* ---- runtimes with their own sandboxes and images; since 1.8 ----------- */
+
+struct pin_sandbox {
+	uint32_t	 size;
+	uint32_t	 pad;
+	const char	*uid, *namespace, *name;
+	const char	*hostname;
+	const char	*dir;		/* the parent of its containers' */
+	const char	*pod_cidrs;	/* the node's, with commas; or "" */
+	const struct pin_obj *pod;
+};
+
+/* Makes sure that the pod has a live sandbox and reports its network, which is
+ * ignored for hostNetwork. Called whenever the agent looks at the pod, so it
+ * must be cheap while the sandbox lives. When one dies, `exited` comes with the
+ * pod's uid as id. PIN_EINVALID: as of `start`; else as a network's `setup`. */
+typedef int pin_runtime_sandbox_fn(void *self, const struct pin_sandbox *,
+    struct pin_pod_net_result *, struct pin_err *);
+/* Releases the pod's network; `list` still shows its ended containers. Called
+ * again after these have been removed, and then leaves nothing. */
+typedef int pin_runtime_sandbox_end_fn(void *self, const char *pod_uid,
+    struct pin_err *);
+/* As a network's `known`: sandboxes of other pods are removed. Repeated until it
+ * succeeds. */
+typedef int pin_runtime_known_fn(void *self, const char *const *uids,
+    uint32_t n, struct pin_err *);
+
+/* Emits every name of every image, for the Node's status. */
+typedef void pin_image_emit_fn(void *arg, const char *id, const char *name,
+    uint64_t bytes);
+typedef int pin_runtime_images_fn(void *self, pin_image_emit_fn *, void *arg,
+    struct pin_err *);
+
+struct pin_image_collect {
+	uint32_t	 size;
+	uint32_t	 pad;
+	uint32_t	 high, low;	/* per cent of the disk; low <= high */
+	uint64_t	 min_age_ns;	/* younger images stay */
+	uint64_t	 wanted, freed;	/* filled in: bytes */
+};
+/* If disk usage has reached `high`, removes unused images down to `low`. */
+typedef int pin_runtime_collect_fn(void *self, struct pin_image_collect *,
+    struct pin_err *);
+
 struct pin_runtime_ops {
 	uint32_t		 size;
 	uint32_t		 pad;
@@ -271,6 +318,14 @@ struct pin_runtime_ops {
 	pin_runtime_pull_fn	*pull;
 	/* Since 1.6; without it the pod keeps what it has, and says why. */
 	pin_runtime_update_fn	*update;
+	/* Since 1.8, all three or none. With them, the network plugin is not
+	 * asked about this runtime's pods. */
+	pin_runtime_sandbox_fn	*sandbox;
+	pin_runtime_sandbox_end_fn *sandbox_end;
+	pin_runtime_known_fn	*known;
+	/* Since 1.8, for images that are not in the node's store. */
+	pin_runtime_images_fn	*images;
+	pin_runtime_collect_fn	*collect;
 };
 
 #endif
