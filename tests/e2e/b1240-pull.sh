@@ -30,9 +30,16 @@ fails 'what is no name' pull "$PLAIN/Shop:1"
 like 'is refused' "$(out)" '*invalid reference format*'
 ok 'docker manifests' registry_fill shop/docker:1 --format v2s2
 ok 'are images, too' pull "$PLAIN/shop/docker:1"
+# A new layer: skopeo would reuse the gzip of one that the registry has, and the
+# node would not unpack it again.
+mkdir "$W/zstd" && echo unpacked > "$W/zstd/by-zstd"
+sh scripts/demo-image.sh "$W/hello.tar" hello:1 "$W/zstd" > "$W/out"
 ok 'layers by zstd' registry_fill shop/zstd:1 --dest-compress-format zstd \
     --dest-compress
+like 'as the manifest says' "$(skopeo inspect --raw \
+    --tls-verify=false "docker://$PLAIN/shop/zstd:1")" '*tar+zstd*'
 ok 'are layers, too' pull "$PLAIN/shop/zstd:1"
+is 'with their files' "$(cat "$D"/images/roots/*/by-zstd)" unpacked
 is 'nothing is left of the work' "$(ls "$D/images/pulls")" lock
 
 # ---- with TLS and passwords ----------------------------------------------
