@@ -210,6 +210,7 @@ image_collect(struct pin_host *host, const char *data,
 	c->wanted = c->freed = 0;
 	if (rc != PIN_OK || access(dir, F_OK) != 0)
 		return (rc);		/* there was never one */
+	image__sweep_pulls(host, dir);
 	rc = disk_read(dir, &disk, err);
 	if (rc != PIN_OK || disk.size == 0 || c->high >= 100 ||
 	    100 - disk.left * 100 / disk.size < c->high)

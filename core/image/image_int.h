@@ -191,6 +191,8 @@ void	image__ref_fini(struct image__ref *);
 /* A name in held/HEX, or "" when nobody holds it. */
 void	image__holder(const struct image__store *, const char *hex,
 	    char out[256]);
+/* intake.c: removes what killed pulls have left below DATA/images. */
+void	image__sweep_pulls(struct pin_host *, const char *images);
 /* Takes away blobs, roots and leftovers that no ref needs. */
 int	image__sweep(struct image__store *, const struct image__refs *,
 	    struct pin_err *);

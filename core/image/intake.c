@@ -48,12 +48,12 @@ struct image_intake {
 static int
 sweep_one(void *arg, const char *name)
 {
-	const struct image_intake *in = arg;
-	char path[IMAGE_PATH_MAX], pulls[IMAGE_PATH_MAX];
+	const struct image__store *door = arg;
+	const char *pulls = door->dir;
+	char path[IMAGE_PATH_MAX];
 	struct pin_file *f;
 
-	if (image__path(pulls, NULL, "%s/pulls", in->im.store.dir) != PIN_OK ||
-	    image__path(path, NULL, "%s/%s/lock", pulls, name) != PIN_OK ||
+	if (image__path(path, NULL, "%s/%s/lock", pulls, name) != PIN_OK ||
 	    strcmp(name, "lock") == 0)
 		return (0);
 	if (strncmp(name, IMAGE_TRASH, sizeof(IMAGE_TRASH) - 1) == 0) {
@@ -61,13 +61,25 @@ sweep_one(void *arg, const char *name)
 		    NULL);
 		return (0);
 	}
-	if (pin_file_open(in->host, path, PIN_FILE_WRITE | PIN_FILE_CREATE,
+	if (pin_file_open(door->host, path, PIN_FILE_WRITE | PIN_FILE_CREATE,
 	    &f, NULL) != PIN_OK)
 		return (0);
 	if (pin_file_lock(f, NULL) == PIN_OK)
 		(void)image_tree_remove(pulls, name, NULL);
 	pin_file_close(&f);
 	return (0);
+}
+
+void
+image__sweep_pulls(struct pin_host *host, const char *images)
+{
+	struct image__store door = { .host = host };
+	struct pin_err err = PIN_ERR_INIT;
+
+	if (image__path(door.dir, &err, "%s/pulls", images) == PIN_OK &&
+	    image__store_lock(&door, &err) == PIN_OK)
+		(void)pin_path_list(host, door.dir, sweep_one, &door, NULL);
+	image__store_close(&door);
 }
 
 static int
@@ -115,7 +127,7 @@ folder_open(struct image_intake *in, struct pin_err *err)
 	memcpy(door.dir, pulls, sizeof(door.dir));
 	rc = image__store_lock(&door, err);
 	if (rc == PIN_OK) {
-		(void)pin_path_list(in->host, pulls, sweep_one, in, NULL);
+		(void)pin_path_list(in->host, pulls, sweep_one, &door, NULL);
 		rc = folder_make(in, err);
 	}
 	image__store_close(&door);

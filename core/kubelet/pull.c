@@ -13,12 +13,14 @@
 
 #define IMAGE_MAX	512		/* of a name in a pod */
 #define SAY_NEXT_MS	1000		/* from ErrImagePull to the back-off */
+#define PROGRESS_MS	5000		/* until the first report; doubles */
 
 struct kpull {
 	struct pulling	*way;		/* NULL: nothing is on its way */
 	uint32_t	 is_ready;	/* for the next start */
 	uint32_t	 is_missing;	/* a Secret; said once */
 	uint64_t	 asked_ns;
+	uint64_t	 report_at, report_ms;	/* of progress */
 	uint64_t	 again_at, wait_ms;	/* back-off */
 	char		*why;		/* it failed last */
 };
@@ -182,6 +184,36 @@ is_here(struct kpod *pod, struct kcontainer *c, const char *image,
 	    sizeof(c->image_id), err) == PIN_OK);
 }
 
+static void
+schedule_report(struct kpod *pod, struct kpull *p, uint64_t ms)
+{
+	p->report_ms = ms;
+	p->report_at = pin_host_now(pod->k->host) + ms * MS_NS;
+	pod_wake_at(pod, p->report_at);
+}
+
+static void
+report_progress(struct kpod *pod, struct kcontainer *c, const char *image,
+    const struct pull_result *r)
+{
+	struct kpull *p = c->pull;
+	char detail[64] = "";
+
+	if (pin_host_now(pod->k->host) < p->report_at) {
+		pod_wake_at(pod, p->report_at);
+		return;
+	}
+	if (r->is_queued)
+		snprintf(detail, sizeof(detail), ": queued behind other pulls");
+	else if (r->bytes_total > 0)
+		snprintf(detail, sizeof(detail), ": %llu of %llu bytes",
+		    (unsigned long long)r->bytes_done,
+		    (unsigned long long)r->bytes_total);
+	event_pod(pod, who(c), 0, "Pulling", "Still pulling image \"%s\"%s",
+	    image, detail);
+	schedule_report(pod, p, backoff_next(p->report_ms));
+}
+
 static int
 begin(struct kpod *pod, struct kcontainer *c, const char *image)
 {
@@ -198,6 +230,7 @@ begin(struct kpod *pod, struct kcontainer *c, const char *image)
 		return (failed(pod, c, image, "too many images are being "
 		    "pulled"));
 	event_pod(pod, who(c), 0, "Pulling", "Pulling image \"%s\"", image);
+	schedule_report(pod, p, PROGRESS_MS);
 	if (p->why == NULL)		/* else that is still what is known */
 		c->waiting[0] = c->message[0] = '\0';
 	return (0);
@@ -234,8 +267,10 @@ look(struct kpod *pod, struct kcontainer *c, const char *image)
 	struct pull_result r;
 	int usable;
 
-	if (!pulls_over(c->pull->way, &r))
+	if (!pulls_over(c->pull->way, &r)) {
+		report_progress(pod, c, image, &r);
 		return (0);
+	}
 	usable = r.rc == PIN_OK ? arrived(pod, c, image, &r) :
 	    failed(pod, c, image, r.why);
 	pulls_leave(pod, &c->pull->way);

@@ -5,7 +5,8 @@
  *	WAITS -> RUNS -> OVER		freed when the last pod has left
  *
  * What runs and is wanted by nobody any more goes on: it will be there when
- * somebody wants it. Contract: pulls.h. */
+ * somebody wants it. But it is abandoned when another pull waits for its place.
+ * Contract: pulls.h. */
 #include "core/kubelet/pulls.h"
 
 #include <stdatomic.h>
@@ -36,6 +37,8 @@ struct pulling {
 	uint32_t	 ngiven;	/* of the pod; more may follow */
 	uint32_t	 state;		/* under the lock, as users */
 	struct user	*users;
+	int		 is_abandoned;	/* under the lock, as the next two */
+	uint64_t	 bytes_done, bytes_total;
 	uint64_t	 began_ns, ended_ns;
 	struct pin_image_pull pull;
 	int		 rc;
@@ -83,11 +86,18 @@ pulling_free(struct pulling *p)
 static int
 on_progress(void *arg, uint64_t done, uint64_t total)
 {
-	const struct pulling *p = arg;
+	struct pulling *p = arg;
+	struct pulls *ps = p->pulls;
+	int is_abandoned;
 
-	(void)done;
-	(void)total;
-	return (atomic_load(&p->pulls->is_over));
+	(void)pthread_mutex_lock(&ps->lock);
+	p->bytes_done = done;
+	p->bytes_total = total;
+	if (p->users == NULL && ps->n > ps->at_once)
+		p->is_abandoned = 1;
+	is_abandoned = p->is_abandoned;
+	(void)pthread_mutex_unlock(&ps->lock);
+	return (is_abandoned || atomic_load(&ps->is_over));
 }
 
 static void
@@ -288,7 +298,7 @@ pulls_ask(struct kpod *pod, const char *image, char **credentials)
 	for (p = ps->first; p != NULL; p = p->next)
 		if (p->rt == pod->rt && p->rt_self == pod->rt_self &&
 		    strcmp(p->image, image) == 0 &&
-		    is_same(p, credentials))
+		    !p->is_abandoned && is_same(p, credentials))
 			break;
 	if (p != NULL || ps->n == PULLS_MAX)
 		credentials_free(credentials);
@@ -313,6 +323,9 @@ pulls_over(struct pulling *p, struct pull_result *r)
 
 	(void)pthread_mutex_lock(&ps->lock);
 	is_over = p->state == OVER;
+	r->is_queued = p->state == WAITS;
+	r->bytes_done = p->bytes_done;
+	r->bytes_total = p->bytes_total;
 	(void)pthread_mutex_unlock(&ps->lock);
 	if (!is_over)
 		return (0);

@@ -22,6 +22,9 @@ struct pull_result {
 	const char	*why, *warning;	/* as long as it is not left */
 	uint64_t	 took_ms;	/* without waiting for its turn */
 	uint64_t	 size;
+	/* Also set while it is not over. */
+	int		 is_queued;
+	uint64_t	 bytes_done, bytes_total;	/* total 0: not known */
 };
 
 int	pulls_open(struct kubelet *, const struct pin_images_config *,

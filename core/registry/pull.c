@@ -44,6 +44,7 @@ struct pull {
 	uint64_t	 silence_ms;	/* then the child is given up */
 	struct part	*parts;
 	uint32_t	 nparts, asked, open;
+	uint64_t	 done;		/* bytes of parts that are here */
 	uint64_t	 total;
 	char		*block;
 };
@@ -141,9 +142,11 @@ static int
 is_given_up(struct pull *p, struct pin_err *err)
 {
 	struct registry_pull *req = p->req;
+	/* A blob that a mirror got wrong has been counted twice. */
+	uint64_t done = p->done < p->total ? p->done : p->total;
 
-	if (req->progress == NULL || req->progress(req->arg, req->came,
-	    p->total) == 0)
+	if (req->progress == NULL ||
+	    req->progress(req->arg, done, p->total) == 0)
 		return (PIN_OK);
 	return (pin_err_set(err, PIN_ECANCELED, "%s: the pull was given up",
 	    req->name));
@@ -232,7 +235,7 @@ hear(struct pull *p, int is_manifest, struct pin_err *err)
 		return (pin_err_set(err, PIN_EINTERNAL, "nobody asked for "
 		    "that"));
 	if (head.kind == WIRE_DATA) {
-		p->req->came += head.len;
+		p->done += head.len;
 		rc = image_intake_write(p->intake, p->parts[head.id].number,
 		    p->block, head.len, err);
 		return (rc == PIN_OK ? is_given_up(p, err) : rc);
@@ -254,6 +257,7 @@ fetch(struct pull *p, int is_manifest, struct pin_err *err)
 	int rc = PIN_OK;
 
 	p->asked = p->open = 0;
+	p->done = 0;
 	while (rc == PIN_OK && (p->asked < p->nparts || p->open > 0)) {
 		if (p->asked == p->nparts || p->open == PULL_TOGETHER_MAX) {
 			rc = hear(p, is_manifest, err);
@@ -264,10 +268,12 @@ fetch(struct pull *p, int is_manifest, struct pin_err *err)
 		rc = image_intake_begin(p->intake, &part->blob, &part->number,
 		    err);
 		p->open += rc == PIN_OK;
-		if (rc == PIN_OK)
+		if (rc == PIN_OK) {
 			rc = ask(p, p->asked, is_manifest, err);
-		else if (rc == PIN_EEXISTS)
+		} else if (rc == PIN_EEXISTS) {
+			p->done += part->blob.size;
 			rc = PIN_OK;
+		}
 		p->asked++;
 	}
 	return (rc);
@@ -362,7 +368,6 @@ registry_pull(struct pin_host *host, const char *data,
 	p->host = host;
 	p->req = req;
 	p->fd = -1;
-	req->came = 0;
 	if (rc == PIN_OK) {
 		pull_source_read(name, &p->source);
 		n = logins_of(p, name, logins);

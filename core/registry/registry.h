@@ -63,7 +63,6 @@ struct registry_pull {
 	void		*arg;
 	/* Filled in. */
 	char		 resolved[IMAGE_NAME_MAX + IMAGE_ID_MAX];
-	uint64_t	 came;		/* bytes, over the network */
 	uint64_t	 size;		/* of its layers */
 };
 

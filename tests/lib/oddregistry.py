@@ -33,7 +33,7 @@ def descriptor(kind: str, data: bytes) -> dict[str, object]:
     return {"mediaType": kind, "digest": digest(data), "size": len(data)}
 
 
-def make_layer() -> tuple[bytes, str]:
+def make_layer(name: str = "file") -> tuple[bytes, str]:
     """A layer that does not shrink, and the digest of its tar."""
     text = b"".join(
         hashlib.sha256(str(i).encode()).digest()
@@ -41,7 +41,7 @@ def make_layer() -> tuple[bytes, str]:
     )
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w") as tar:
-        entry = tarfile.TarInfo("file")
+        entry = tarfile.TarInfo(name)
         entry.size = len(text)
         tar.addfile(entry, io.BytesIO(text))
     return gzip.compress(out.getvalue(), mtime=0), digest(out.getvalue())
@@ -50,25 +50,38 @@ def make_layer() -> tuple[bytes, str]:
 ARCH = {"x86_64": "amd64", "aarch64": "arm64"}.get(
     platform.machine(), platform.machine()
 )
-LAYER, DIFF = make_layer()
-CONFIG = json.dumps(
-    {
-        "os": "linux",
-        "architecture": ARCH,
-        "config": {"Cmd": ["/none"]},
-        "rootfs": {"type": "layers", "diff_ids": [DIFF]},
-    }
-).encode()
-PLAIN = json.dumps(
-    {
+
+
+def make_image(layers: list[tuple[bytes, str]]) -> tuple[bytes, bytes]:
+    """Its config and its manifest."""
+    kind = "application/vnd.oci.image."
+    config = json.dumps(
+        {
+            "os": "linux",
+            "architecture": ARCH,
+            "config": {"Cmd": ["/none"]},
+            "rootfs": {"type": "layers", "diff_ids": [d for _, d in layers]},
+        }
+    ).encode()
+    manifest = {
         "schemaVersion": 2,
         "mediaType": MANIFEST,
-        "config": descriptor("application/vnd.oci.image.config.v1+json", CONFIG),
+        "config": descriptor(kind + "config.v1+json", config),
         "layers": [
-            descriptor("application/vnd.oci.image.layer.v1.tar+gzip", LAYER)
+            descriptor(kind + "layer.v1.tar+gzip", data) for data, _ in layers
         ],
     }
-).encode()
+    return config, json.dumps(manifest).encode()
+
+
+LAYER, DIFF = make_layer()
+CONFIG, PLAIN = make_image([(LAYER, DIFF)])
+# None of these three is served until all of them have been asked for.
+PARALLEL = dict(make_layer(name) for name in "abc")
+all_asked = threading.Barrier(len(PARALLEL), timeout=30)
+LAYERED_CONFIG, LAYERED = make_image(
+    [*PARALLEL.items(), (LAYER, DIFF), (LAYER, DIFF)]
+)
 FOREIGN = b'{"schemaVersion":2}'
 MANY = json.dumps(
     {
@@ -100,13 +113,17 @@ SHORT = PLAIN.replace(
 )
 TOPS = {
     "index": MANY,
+    "layered": LAYERED,
     "alien": ALIEN,
     "old": OLD,
     "huge": HUGE,
     "short": SHORT,
     "nojson": b"<html>",
 }
-BLOBS = {digest(b): b for b in (LAYER, CONFIG, PLAIN, FOREIGN, MANY)}
+BLOBS = {
+    digest(b): b
+    for b in (LAYER, CONFIG, PLAIN, FOREIGN, MANY, LAYERED_CONFIG, *PARALLEL)
+}
 cuts: dict[str, int] = {}
 
 
@@ -198,6 +215,8 @@ class Odd(BaseHTTPRequestHandler):
         self.close_connection = True
 
     def blob(self, name: str, data: bytes) -> None:
+        if data in PARALLEL:
+            all_asked.wait()
         if data is not LAYER:
             self.answer(200, data)
         elif name == "wrong":
