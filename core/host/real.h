@@ -14,6 +14,8 @@ PIN_API struct pin_host *pin_host_real(void);
  * which is only read or only written; non-blocking; attach is next. Its
  * descriptor goes with it. */
 PIN_API struct pin_sock *pin_sock_wrap(int fd);
+/* The descriptor of a socket of this host; the socket still owns it. */
+int		 pin_sock_fd(struct pin_sock *);
 /* Lines above this level are not formatted. Default PIN_LOG_INFO. */
 PIN_API void	 pin_host_log_level(struct pin_host *, int level);
 

@@ -250,6 +250,12 @@ pin_sock_wrap(int fd)
 	return (&s->base);
 }
 
+int
+pin_sock_fd(struct pin_sock *s)
+{
+	return (real(s)->fd);
+}
+
 static int
 sock_bind_loop(struct pin__real_sock *s, struct pin_loop *l,
     struct pin_err *err)

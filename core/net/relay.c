@@ -15,6 +15,7 @@ struct way {
 	struct pin_stream *from, *to;
 	char		*rest;		/* read and not taken yet */
 	size_t		 off, len;
+	uint64_t	 moved;
 	uint32_t	 is_over, pad;
 };
 
@@ -97,6 +98,7 @@ move_some(struct way *w, char *room)
 		n = pin_stream_read(w->from, room + len, RELAY_ROOM - len);
 		len += n > 0 ? (size_t)n : 0;
 	} while (n > 0 && RELAY_ROOM - len >= RELAY_PIECE);
+	w->moved += len;
 	rc = pass_on(w, room, len);
 	if (rc != PIN_OK || n > 0)
 		return (rc);
@@ -173,6 +175,28 @@ relay_new(struct pin_stream *a, struct pin_stream *b, void (*over)(void *),
 	want(r, 0);
 	want(r, 1);
 	return (r);
+}
+
+void
+relay_send_first(struct relay *r, int side, const char *p, size_t len)
+{
+	if (len == 0)
+		return;
+	keep_rest(&r->way[1 - side], p, len);
+	want(r, 0);
+	want(r, 1);
+}
+
+uint64_t
+relay_moved(const struct relay *r)
+{
+	return (r->way[0].moved + r->way[1].moved);
+}
+
+int
+relay_is_half_closed(const struct relay *r)
+{
+	return (r->way[0].is_over || r->way[1].is_over);
 }
 
 void

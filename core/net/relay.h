@@ -14,6 +14,12 @@ struct relay;
  * broke: the relay and its streams are gone by then. */
 struct relay *relay_new(PIN_OWN struct pin_stream *,
 	    PIN_OWN struct pin_stream *, void (*over)(void *arg), void *arg);
+/* Bytes, copied, that the first (0) or second (1) stream gets before any
+ * others. Only right after relay_new. */
+void	relay_send_first(struct relay *, int side, const char *, size_t len);
+/* Bytes read so far, from both sides. */
+uint64_t relay_moved(const struct relay *);
+int	relay_is_half_closed(const struct relay *);
 /* Breaks both off; over is not called. */
 void	relay_stop(PIN_OWN struct relay **);
 

@@ -39,6 +39,7 @@ struct proxy {
 	struct pin_arena *state_arena;
 	struct health	*health;	/* the loop's */
 	struct pin_timer timer;		/* the end of a burst, or a retry */
+	struct pin_timer drain_timer;
 	uint32_t	 dirty;		/* the plugin has not heard of it */
 	uint32_t	 retry_ms;	/* 0: the last one went well */
 	uint64_t	 next_ns;	/* no apply before */
@@ -95,6 +96,8 @@ apply(struct proxy *p)
 	if (rc == PIN_OK)
 		rc = p->ops->apply(p->self, &st, &err);
 	applied(p, rc, &err);
+	if (PIN_HAS(p->ops, drain) && p->drain_timer.due_ns == 0)
+		pin_timer_start(&p->drain_timer, PROXY_DRAIN_MS);
 	if (rc == PIN_OK)
 		health_applied(p->health, pin_host_now(p->host) - begun);
 	health_update(p->health);
@@ -149,6 +152,16 @@ tick(struct pin_timer *t)
 	    offsetof(struct proxy, timer));
 
 	p->dirty = 1;			/* turn comes after this */
+}
+
+static void
+drain(struct pin_timer *t)
+{
+	struct proxy *p = (struct proxy *)(void *)((char *)t -
+	    offsetof(struct proxy, drain_timer));
+
+	if (p->ops->drain(p->self))
+		pin_timer_start(t, PROXY_DRAIN_MS);
 }
 
 /* ---- events ---------------------------------------------------------- */
@@ -274,6 +287,7 @@ proxy_open(const struct proxy_opts *o, PIN_OWN struct proxy **out,
 	rc = pin_loop_open(o->host, "proxy", &p->loop, err);
 	if (rc == PIN_OK) {
 		pin_timer_init(&p->timer, p->loop, tick);
+		pin_timer_init(&p->drain_timer, p->loop, drain);
 		pin_loop_hook(p->loop, turn, p);
 		p->health = health_open(&(struct health_opts){
 		    .host = p->host, .loop = p->loop, .table = &p->table,
@@ -315,6 +329,7 @@ stop_on_loop(struct pin_msg *msg)
 
 	p->stopping = 1;
 	pin_timer_stop(&p->timer);
+	pin_timer_stop(&p->drain_timer);
 	client_close(&p->client, on_gone, p);	/* ends both watches */
 	health_close(&p->health);
 	informer_close(&p->services);
@@ -355,6 +370,19 @@ proxy_serves(struct proxy *p, const struct pin_ip *ip, uint16_t port,
 	    protocol));
 }
 
+static void
+hand_over(struct proxy *p)
+{
+	struct pin_err err = PIN_ERR_INIT;
+
+	if (!PIN_HAS(p->ops, hand_over))
+		return;
+	if (p->ops->hand_over(p->self, &err) != PIN_OK)
+		pin_log(p->host, PIN_LOG_WARN,
+		    "proxy: %s: established connections are lost: %s",
+		    p->name, err.text);
+}
+
 void
 proxy_close(PIN_OWN struct proxy **pp)
 {
@@ -376,6 +404,7 @@ proxy_close(PIN_OWN struct proxy **pp)
 	}
 	if (p->loop != NULL)
 		pin_loop_close(&p->loop);
+	hand_over(p);
 	proxy_table_fini(&p->table);
 	pin_arena_free(&p->state_arena);
 	(void)pthread_cond_destroy(&p->ended);

@@ -20,6 +20,7 @@
 /* After an error the same state is said again; doubles. */
 #define PROXY_RETRY_MS		1000
 #define PROXY_RETRY_MAX_MS	5000
+#define PROXY_DRAIN_MS		5000	/* between two calls of `drain` */
 #define PROXY_NODE_IPS_MAX	16
 
 struct proxy;
@@ -42,8 +43,8 @@ struct proxy_opts {
 
 int	proxy_open(const struct proxy_opts *, PIN_OWN struct proxy **,
 	    struct pin_err *);
-/* Ends what is under way and waits for it; what the plugin has been told
- * stays until the plugin is closed. */
+/* Ends what is under way and waits for it, then lets the plugin hand over its
+ * connections. */
 void	proxy_close(PIN_OWN struct proxy **);	/* NULL ok */
 
 /* Does the plugin answer at this address of a Service (any thread)? Waits for

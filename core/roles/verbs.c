@@ -138,6 +138,10 @@ const struct pin_verb pin_verbs[] = {
 	    "until its pods have ended, at most `shutdown-grace-period` of\n"
 	    "the configuration. With a period of 0 they go on.\n",
 	    image_ls_flags, 0, 0, pin_verb_node_shutdown },
+	{ "relay", "[LOCK]", 0,
+	    "Internal: carries on the connections of proxy/userspace after\n"
+	    "its node agent has stopped, and exits with the last one.\n",
+	    0, 0, 1, pin_verb_relay },
 	{ "shim", "DIR", 0,
 	    "Internal: the process above one container of the runtime\n"
 	    "process.\n",

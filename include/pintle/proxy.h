@@ -10,7 +10,7 @@
 
 #include <pintle/network.h>
 
-#define PIN_PROXY_ABI		PIN_ABI(1, 2) /* history: docs/abi/proxy.md */
+#define PIN_PROXY_ABI		PIN_ABI(1, 3) /* history: docs/abi/proxy.md */
 
 enum { PIN_PROTO_TCP = 6, PIN_PROTO_UDP = 17, PIN_PROTO_SCTP = 132 };
 
@@ -96,6 +96,15 @@ typedef int pin_proxy_apply_fn(void *self, const struct pin_proxy_state *,
 typedef int pin_proxy_serves_fn(void *self, const struct pin_ip *,
     uint16_t port, uint32_t protocol);
 
+/* Removes what was kept only for connections that have ended since. Called on
+ * the proxy loop some seconds after an apply, and again for as long as it
+ * returns nonzero: something is still kept. */
+typedef int pin_proxy_drain_fn(void *self);
+
+/* The process is about to exit: passes established connections to one that
+ * outlives it. Called once, after the last apply; may block for seconds. */
+typedef int pin_proxy_hand_over_fn(void *self, struct pin_err *);
+
 enum { PIN_PROXY_SCTP = 1 };
 
 struct pin_proxy_ops {
@@ -105,6 +114,8 @@ struct pin_proxy_ops {
 	pin_proxy_serves_fn	*serves;	/* optional: never; since 1.1 */
 	uint64_t		 wants;		/* PIN_PROXY_...: ports of that
 						 * kind too; since 1.2 */
+	pin_proxy_drain_fn	*drain;		/* optional; since 1.3 */
+	pin_proxy_hand_over_fn	*hand_over;	/* optional; since 1.3 */
 };
 
 #endif

@@ -7,8 +7,12 @@ ask tcp|udp ADDRESS PORT [FROM-PORT]: prints the answer, "refused",
 	"unreachable", or "silent" after 1.5 s.
 hold ADDRESS PORT FILE: a TCP connection; each line that is added to FILE is
 	sent, and what comes back printed.
+stall ADDRESS PORT FILE: sends without reading until all buffers on the way are
+	full and prints "stalled"; once FILE exists, half-closes, reads the echo
+	and prints "intact" or "damaged".
 """
 
+import os
 import socket
 import sys
 import threading
@@ -95,12 +99,33 @@ def hold(address: str, port: int, path: str) -> None:
             time.sleep(0.01)
 
 
+def stall(address: str, port: int, path: str) -> None:
+    with socket.create_connection((address, port)) as sock:
+        echo = sock.makefile("rb")
+        echo.readline()
+        sent = bytearray()
+        sock.settimeout(0.5)
+        try:
+            while True:
+                piece = os.urandom(1 << 16)
+                sent += piece[: sock.send(piece)]
+        except TimeoutError:
+            print("stalled", flush=True)
+        while not os.path.exists(path):
+            time.sleep(0.05)
+        sock.settimeout(None)
+        sock.shutdown(socket.SHUT_WR)
+        print("intact" if echo.read() == sent else "damaged")
+
+
 def main(args: list[str]) -> None:
     if args[0] == "serve":
         serve(args[1], args[2:])
     elif args[0] == "ask":
         source = int(args[4]) if len(args) > 4 else 0
         print(ask(args[1], args[2], int(args[3]), source))
+    elif args[0] == "stall":
+        stall(args[1], int(args[2]), args[3])
     else:
         hold(args[1], int(args[2]), args[3])
 

@@ -21,6 +21,18 @@ declare(const struct iptables *t, struct pin_out *o, const char *letters)
 		pin_out_printf(o, ":%s-%c - [0:0]\n", t->agent, *letters);
 }
 
+/* Connection tracking may begin with these rules, and then takes the next
+ * packet of an established connection of proxy/userspace for a new one. */
+static void
+skip_established(const struct iptables *t, struct pin_out *o,
+    const char *letters)
+{
+	for (; *letters != '\0'; letters++)
+		pin_out_printf(o,
+		    "-A %s-%c -p tcp --tcp-flags SYN NONE -j RETURN\n",
+		    t->agent, *letters);
+}
+
 /* Node ports: at which of this node's addresses. */
 static void
 put_node_ports(const struct iptables *t, struct pin_out *o, int is_ip6)
@@ -49,6 +61,7 @@ ipt_base_nat(const struct iptables *t, struct pin_out *o, int is_ip6)
 	int has_pods = 0;
 
 	declare(t, o, "SANMOP");
+	skip_established(t, o, "SA");
 	for (int i = 0; i < 2; i++) {
 		const char *hook = i ? "OUTPUT" : "PREROUTING";
 
@@ -86,6 +99,7 @@ ipt_base_filter(const struct iptables *t, struct pin_out *o, int is_ip6)
 	char range[IP_TEXT_MAX];
 
 	declare(t, o, "RUT");
+	skip_established(t, o, "RU");
 	for (size_t i = 0; i < PIN_LEN(hooks); i++)
 		pin_out_printf(o, "-I %s 1 " NEW " -j %s-U\n"
 		    "-I %s 1 " NEW " -j %s-R\n", hooks[i], a, hooks[i], a);

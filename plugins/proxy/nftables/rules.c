@@ -14,6 +14,9 @@
 /* WAY for a set of intervals. There nft 1.0.6 swaps the byte order of the
  * one-byte `meta l4proto`, an operation that newer kernels refuse. */
 #define RANGED	" daddr . ct protocol . th dport"
+/* Connection tracking may begin with these rules, and then takes the next
+ * packet of an established connection of proxy/userspace for a new one. */
+#define SKIP_ESTABLISHED "  tcp flags & syn == 0 return\n"
 
 /* A map of endpoints. There is one for each protocol, for nft 1.0.6 cannot read
  * back one whose data is `th dport`, the port of any. */
@@ -49,6 +52,7 @@ static const struct {
 
 static const char hooks[] =
     "chain guard {\n"
+    SKIP_ESTABLISHED
     "  ip" WAY " vmap @refused4\n"
     "  ip6" WAY " vmap @refused6\n"
     "  ip" WAY " @guarded4 ip" RANGED " . ip saddr != @ranges4 drop\n"
@@ -57,6 +61,7 @@ static const char hooks[] =
     "  fib daddr type local meta nfproto ipv6 " PORT " vmap @refused-ports6\n"
     "}\n"
     "chain nobody {\n"
+    SKIP_ESTABLISHED
     "  ip daddr @cluster4 goto refuse\n"
     "  ip6 daddr @cluster6 goto refuse\n"
     "}\n"
@@ -67,6 +72,7 @@ static const char hooks[] =
     "  fib daddr type local meta nfproto ipv6 " PORT " vmap @near-ports6\n"
     "}\n"
     "chain services {\n"
+    SKIP_ESTABLISHED
     "  fib saddr type local jump near\n"
     "  ip saddr @pods4 jump near\n"
     "  ip6 saddr @pods6 jump near\n"

@@ -25,6 +25,7 @@ struct side {
 struct us_flow {
 	uint32_t	 magic;
 	uint32_t	 connected;
+	uint32_t	 inner;		/* the client's socket is in us->net */
 	struct us_worker *w;
 	struct us_flow	*next, **prev;
 	struct us_svc	*svc;		/* a reference, until connected */
@@ -365,6 +366,7 @@ us_flow_accept(void *arg, PIN_OWN struct pin_sock *sock)
 	f->w = &us->worker[us->next_worker++ % us->nworkers];
 	f->client.flow = f->server.flow = f;
 	f->client.sock = sock;
+	f->inner = l->inner;
 	f->pick.external = (int)l->external;
 	f->pick.client.family = peer.family;
 	memcpy(f->pick.client.ip, peer.ip, sizeof(peer.ip));
@@ -380,12 +382,44 @@ us_flow_accept(void *arg, PIN_OWN struct pin_sock *sock)
 	pin_loop_post(f->w->loop, &f->msg);
 }
 
+/* ---- stopping -------------------------------------------------------- */
+
+static struct handover_side
+describe_side(const struct side *s)
+{
+	struct handover_side out = { .sock = s->sock };
+
+	if (s->kept != NULL) {
+		out.unsent.p = (const char *)s->kept + s->kept_off;
+		out.unsent.len = s->kept_len;
+	}
+	return (out);
+}
+
+/* Whether a side has ended need not be told: the relay reads the end again. */
+static void
+flow_hand_over(const struct us_flow *f)
+{
+	struct userspace *us = f->w->us;
+	const struct handover_side sides[2] = {
+		describe_side(&f->client),
+		describe_side(&f->server),
+	};
+
+	if (handover_add(us->handover, sides, &us->handover_err) == PIN_OK)
+		us->handover_inner |= f->inner;
+}
+
 void
 us_flow_stop_all(struct pin_msg *msg)
 {
 	struct us_worker *w = (struct us_worker *)(void *)((char *)msg -
 	    offsetof(struct us_worker, stop));
 
-	while (w->flows != NULL)
-		flow_close(w->flows);
+	for (struct us_flow *f = w->flows, *next; f != NULL; f = next) {
+		next = f->next;
+		if (w->us->handover != NULL)
+			flow_hand_over(f);
+		flow_close(f);
+	}
 }

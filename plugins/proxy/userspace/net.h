@@ -11,13 +11,15 @@
 
 #define US_RANGES_MAX	16
 
+struct handover;
 struct us_net;
 
 /* dir: the node's data directory, by which two agents on one host differ.
  * PIN_EFORBIDDEN, PIN_EUNAVAIL: it cannot be had, and why. */
 int	us_net_open(const char *dir, PIN_OWN struct us_net **,
 	    struct pin_err *);
-/* Nothing of it is left. Sockets made there are of no use any more. */
+/* Removes it, unless a relay lives there: then the next us_net_open adopts it,
+ * or it disappears with the relay. */
 void	us_net_close(PIN_OWN struct us_net **);	/* NULL ok */
 
 /* These IPv4 ranges are local there from now on, and no others. */
@@ -29,5 +31,9 @@ int	us_net_leads(struct us_net *, const struct pin_ip *);
 /* Sockets this thread makes in between are made there. */
 int	us_net_enter(struct us_net *, struct pin_err *);
 void	us_net_leave(struct us_net *);
+
+/* handover_start inside this network; after the workers have stopped. */
+int	us_net_start_relay(struct us_net *, struct handover *,
+	    const char *program, struct pin_err *);
 
 #endif

@@ -4,6 +4,8 @@
  * First worker. Contract: net.h. */
 #include "net.h"
 
+#include "core/net/handover.h"
+
 int
 us_net_open(const char *dir, struct us_net **out, struct pin_err *err)
 {
@@ -44,6 +46,14 @@ void
 us_net_leave(struct us_net *net)
 {
 	(void)net;
+}
+
+int
+us_net_start_relay(struct us_net *net, struct handover *h, const char *program,
+    struct pin_err *err)
+{
+	(void)net;
+	return (handover_start(h, program, NULL, err));
 }
 
 void

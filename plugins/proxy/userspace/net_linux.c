@@ -9,6 +9,8 @@
  * descriptors do, and the pair and the node's route die with it, also when
  * this process is killed. Its own port numbers are why it is there: a pod
  * that listens on every address of the node takes nothing from a Service.
+ * A relay that carries on connections runs inside it and so keeps it alive. A
+ * range can be routed to one namespace only, so the next agent joins that one.
  * First worker; leads under us->lock. Contract: userspace.h. */
 #define _GNU_SOURCE
 
@@ -20,12 +22,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "core/net/handover.h"
 #include "core/net/links_linux.h"
 #include "core/net/netns.h"
 
@@ -39,6 +43,7 @@ struct us_net {
 	uint32_t	 nranges;
 	struct pin_cidr	 ranges[US_RANGES_MAX];
 	char		 name[IFNAMSIZ];
+	char		 relay_lock[PATH_MAX];	/* held by the relays inside */
 };
 
 /* ---- routes ---------------------------------------------------------- */
@@ -193,6 +198,73 @@ connect_outer(struct us_net *net, struct pin_err *err)
 	return (nl_run(net->outer, NULL, NULL, err));
 }
 
+static int
+create(struct us_net *net, struct pin_err *err)
+{
+	int rc;
+
+	if (unshare(CLONE_NEWNET) != 0)
+		return (pin_err_os(err, errno == EPERM ? PIN_EFORBIDDEN :
+		    PIN_EUNAVAIL, errno, "a network namespace"));
+	rc = furnish(net, err);
+	us_net_leave(net);
+	return (rc == PIN_OK ? connect_outer(net, err) : rc);
+}
+
+int
+us_net_start_relay(struct us_net *net, struct handover *h, const char *program,
+    struct pin_err *err)
+{
+	int rc = us_net_enter(net, err);
+
+	if (rc != PIN_OK)
+		return (rc);
+	rc = handover_start(h, program, net->relay_lock, err);
+	us_net_leave(net);
+	return (rc);
+}
+
+static void
+adopt_range(void *arg, const struct route *r)
+{
+	struct us_net *net = arg;
+	int is_ours = r->index == net->outer_index && r->metric == net->metric;
+
+	if (is_ours && net->nranges < US_RANGES_MAX)
+		net->ranges[net->nranges++] = r->to;
+}
+
+/* Joins the namespace of an earlier agent's relay; 0: there is none. */
+static int
+adopt(struct us_net *net)
+{
+	pid_t relay = handover_holder(net->relay_lock);
+	struct link outer, inner, loopback;
+	char path[64];
+
+	if (relay == 0)
+		return (0);
+	(void)snprintf(path, sizeof(path), "/proc/%ld/ns/net", (long)relay);
+	net->inner_ns = open(path, O_RDONLY | O_CLOEXEC);
+	if (net->inner_ns < 0)
+		return (0);
+	if (nl_open(NETLINK_ROUTE, net->inner_ns, &net->inner, NULL) ==
+	    PIN_OK &&
+	    link_get(net->outer, net->name, &outer, NULL) == PIN_OK &&
+	    link_get(net->inner, INNER, &inner, NULL) == PIN_OK &&
+	    link_get(net->inner, "lo", &loopback, NULL) == PIN_OK) {
+		net->outer_index = outer.index;
+		net->inner_index = inner.index;
+		net->lo_index = loopback.index;
+		(void)route_each(net->outer, 0, adopt_range, net, NULL);
+		return (1);
+	}
+	nl_close(&net->inner);
+	(void)close(net->inner_ns);
+	net->inner_ns = -1;
+	return (0);
+}
+
 /* The same for the same directory, and for no other on this machine. */
 static uint32_t
 number_of(const char *dir)
@@ -221,18 +293,13 @@ us_net_open(const char *dir, struct us_net **out, struct pin_err *err)
 	net->metric = 1024 + number_of(dir) % (1u << 20);
 	snprintf(net->name, sizeof(net->name), "pin%08x",
 	    (unsigned int)number_of(dir));
+	(void)snprintf(net->relay_lock, sizeof(net->relay_lock),
+	    "%s/run/relay.lock", dir);
 	rc = netns_open(NULL, &net->outer_ns, err);
 	if (rc == PIN_OK)
 		rc = nl_open(NETLINK_ROUTE, -1, &net->outer, err);
-	if (rc == PIN_OK && unshare(CLONE_NEWNET) != 0)
-		rc = pin_err_os(err, errno == EPERM ? PIN_EFORBIDDEN :
-		    PIN_EUNAVAIL, errno, "a network namespace");
-	else if (rc == PIN_OK) {
-		rc = furnish(net, err);
-		us_net_leave(net);
-		if (rc == PIN_OK)
-			rc = connect_outer(net, err);
-	}
+	if (rc == PIN_OK && !adopt(net))
+		rc = create(net, err);
 	if (rc == PIN_OK) {
 		*out = net;
 		return (PIN_OK);
@@ -251,7 +318,7 @@ us_net_close(struct us_net **np)
 	if (net == NULL)
 		return;
 	/* Both devices, and with them the routes. */
-	if (net->outer_index != 0) {
+	if (net->outer_index != 0 && handover_holder(net->relay_lock) == 0) {
 		link_remove(net->outer, net->name);
 		(void)nl_run(net->outer, NULL, NULL, NULL);
 	}

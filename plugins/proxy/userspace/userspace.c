@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "../common/modes.h"
+#include "core/loader/loader.h"
 #include "userspace.h"
 
 #define US_MAGIC	0x75737078u
@@ -22,6 +23,7 @@ static pin_open_fn us_open;
 static pin_close_fn us_close;
 static pin_proxy_apply_fn us_apply;
 static pin_proxy_serves_fn us_does_serve;
+static pin_proxy_hand_over_fn us_hand_over;
 
 static const struct pin_option us_options[] = {
 	{ "node-port-addresses", PIN_OPT_STRINGS, 0, "0.0.0.0, ::",
@@ -53,6 +55,7 @@ static const struct pin_proxy_ops us_ops = {
 	.size = sizeof(us_ops),
 	.apply = us_apply,
 	.serves = us_does_serve,
+	.hand_over = us_hand_over,
 };
 
 const struct pin_plugin pin_plugin = {
@@ -136,6 +139,8 @@ us_open(struct pin_env *env, const struct pin_conf *conf, void **self,
 	    1000000;
 	PIN_ASSERT(pthread_mutex_init(&us->lock, NULL) == 0);
 	PIN_ASSERT(pthread_cond_init(&us->applied, NULL) == 0);
+	/* Now, because an upgrade replaces the file before we are stopped. */
+	(void)pin_exe_path("pintle", &us->program, NULL);
 	rc = addresses(us, conf, err);
 	if (rc == PIN_OK)
 		rc = workers(us, (uint32_t)pin_conf_int(conf, "threads"),
@@ -193,12 +198,10 @@ us_does_serve(void *self, const struct pin_ip *ip, uint16_t port,
 }
 
 static void
-us_close(void *self)
+stop_workers(struct userspace *us)
 {
-	struct userspace *us = self;
 	uint32_t i;
 
-	PIN_VALID(us, US_MAGIC);
 	/* First no new flows, then what was handed over is with its worker. */
 	if (us->nworkers > 0 && pin_loop_here(us->worker[0].loop) == 0)
 		(void)say(us, NULL, NULL);
@@ -208,7 +211,56 @@ us_close(void *self)
 		pin_loop_close(&us->worker[i].loop);
 		free(us->worker[i].chunk);
 	}
+	us->nworkers = 0;
+}
+
+static int
+start_relay(struct userspace *us, struct pin_err *err)
+{
+	const char *program = us->program;
+	int rc;
+
+	if (program == NULL)
+		return (pin_err_set(err, PIN_ENOTFOUND,
+		    "there is no program 'pintle' in PATH"));
+	if (us->handover_inner)
+		rc = us_net_start_relay(us->net, us->handover, program, err);
+	else
+		rc = handover_start(us->handover, program, NULL, err);
+	if (rc == PIN_OK)
+		pin_env_log(us->env, PIN_LOG_INFO,
+		    "connections handed over to `pintle relay`: %u",
+		    handover_count(us->handover));
+	return (rc);
+}
+
+static int
+us_hand_over(void *self, struct pin_err *err)
+{
+	struct userspace *us = self;
+	int rc = PIN_OK;
+
+	PIN_VALID(us, US_MAGIC);
+	us->handover = handover_new(us->idle_ns / 1000000,
+	    us->half_ns / 1000000);
+	stop_workers(us);
+	if (handover_count(us->handover) > 0)
+		rc = start_relay(us, err);
+	handover_free(&us->handover);
+	if (rc == PIN_OK && us->handover_err.code != PIN_OK)
+		rc = pin_err_set(err, PIN_EIO, "%s", us->handover_err.text);
+	return (rc);
+}
+
+static void
+us_close(void *self)
+{
+	struct userspace *us = self;
+
+	PIN_VALID(us, US_MAGIC);
+	stop_workers(us);
 	us_net_close(&us->net);		/* clients have heard the end */
+	free(us->program);
 	free(us->svcs);
 	free(us->listeners);
 	(void)pthread_mutex_destroy(&us->lock);

@@ -13,6 +13,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "core/net/handover.h"
 #include "net.h"
 
 #define US_WORKERS_MAX		8
@@ -112,7 +113,8 @@ struct us_worker {
 
 /* An accepted connection; first worker. */
 void	us_flow_accept(void *listener, PIN_OWN struct pin_sock *);
-void	us_flow_stop_all(struct pin_msg *);	/* us_worker.stop */
+/* us_worker.stop: closes all flows, after adding them to us->handover. */
+void	us_flow_stop_all(struct pin_msg *);
 
 /* ---- UDP: the first worker's ------------------------------------------ */
 
@@ -141,6 +143,7 @@ struct userspace {
 	struct pin_env	*env;
 	struct pin_host	*host;
 	struct us_worker worker[US_WORKERS_MAX];
+	char		*program;	/* pintle, for the relay */
 	struct us_udp	 udp;
 	uint32_t	 next_worker;
 	uint32_t	 naddresses;
@@ -164,6 +167,11 @@ struct userspace {
 	struct us_net	*net;		/* NULL: no cluster IPs (yet) */
 	uint32_t	 elsewhere;	/* and that was said */
 	uint32_t	 is_alone;	/* rules of other modes have gone */
+
+	/* While the workers stop, one after another. */
+	struct handover	*handover;	/* NULL: connections are closed */
+	struct pin_err	 handover_err;
+	uint32_t	 handover_inner; /* one came through a cluster IP */
 };
 
 #endif
