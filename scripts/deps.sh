@@ -14,7 +14,7 @@ apt_build='gcc libc6-dev make pkg-config libconfig-dev liblmdb-dev
 apt_test='clang libclang-rt-dev curl jq openssl procps unzip runc crun python3
     python3-pip clang-tidy shellcheck mypy skopeo umoci iproute2 nftables
     iptables conntrack docker-registry containernetworking-plugins'
-[ "$(uname -m)" != x86_64 ] || apt_test="$apt_test qemu-system-x86"
+[ "$(uname -m)" != x86_64 ] || apt_test="$apt_test qemu-system-x86 socat"
 # Docker's containerd.io brings the same program and conflicts with Debian's.
 command -v containerd > /dev/null || apt_test="$apt_test containerd"
 apt_run='curl busybox-static'

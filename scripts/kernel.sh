@@ -4,13 +4,16 @@
 # kernel.sh -- a Linux kernel for the tests in a virtual machine, Debian's for
 # the cloud (cgroup v1 and v2 are both in it); prints the folder where vmlinuz
 # and its modules are. Fetched by apt-get, unpacked, never installed; kept in
-# ${XDG_CACHE_HOME:-~/.cache}/pintle/kernel.
+# ${XDG_CACHE_HOME:-~/.cache}/pintle/kernel-2. Its folder network/ has the
+# modules of packet filter, IPVS and SCTP, for loading on demand.
 # usage: kernel.sh     ($KERNEL, a folder like that, overrules)
 # Exit 1 and a reason when there is none.
 set -u
-cache=${XDG_CACHE_HOME:-$HOME/.cache}/pintle/kernel
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/pintle/kernel-2
 modules='overlay failover net_failover virtio_net virtio_pci virtio_ring virtio
     virtio_pci_modern_dev virtio_pci_legacy_dev virtio_blk'
+network_modules='veth bridge stp llc br_netfilter sctp udp_tunnel ip6_udp_tunnel
+    libcrc32c'
 
 no() {
 	echo "kernel.sh: no kernel: $*" >&2
@@ -52,6 +55,13 @@ for m in $modules; do
 	find lib -name "$m.ko*" -exec mv {} kernel/ \;
 done
 ! ls kernel/*.xz > /dev/null 2>&1 || xz -d kernel/*.xz
+mkdir kernel/network
+find lib \( -name 'nf*.ko*' -o -name 'ip_vs*.ko*' \) \
+    -path '*/netfilter/*' -exec mv {} kernel/network/ \;
+for m in $network_modules; do
+	find lib -name "$m.ko*" -exec mv {} kernel/network/ \;
+done
+find kernel/network -name '*.xz' -exec xz -d {} +
 whole kernel || no 'no modules in the package'
 mv -T kernel "$cache" 2> /dev/null || whole "$cache" || no "$cache"
 echo "$cache"

@@ -88,7 +88,7 @@ struct route {
 	uint8_t		 is_local;	/* its addresses are this machine's */
 	uint8_t		 is_onlink;	/* via is a neighbour, whatever the
 					 * addresses say */
-	uint8_t		 pad;
+	uint8_t		 table;		/* 0: main, or local */
 };
 
 /* Replaces one to the same range with the same metric. */

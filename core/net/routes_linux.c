@@ -27,6 +27,8 @@ route(struct nl *nl, uint16_t type, const struct route *r)
 	int is_new = type == RTM_NEWROUTE;
 	char text[IP_TEXT_MAX];
 
+	if (r->table != 0)
+		m.rtm_table = r->table;
 	nl_begin(nl, type, is_new ? NLM_F_CREATE | NLM_F_REPLACE : 0, &m,
 	    sizeof(m), "%s the route to %s/%u by device %u", is_new ? "set" :
 	    "remove", ip_print(&r->to.ip, text), r->to.bits, r->index);

@@ -50,6 +50,9 @@ int	host_ranges(const struct pin_conf *, const char *option,
 	    struct pin_cidr of[HOST_RANGES_MAX], uint32_t *n,
 	    struct pin_err *);
 
+/* Sets a kernel setting below /proc/sys to 1, if it is 0. Linux only. */
+int	host_switch_on(const char *path, struct pin_err *);
+
 /* Says what would keep packets from being forwarded; lets 127.0.0.0/8 be
  * translated when asked to. */
 void	host_prepare(struct pin_env *, int loopback);

@@ -40,22 +40,32 @@ is_set(const char *path)
 	return (c != '0');
 }
 
+int
+host_switch_on(const char *path, struct pin_err *err)
+{
+	int fd, rc = PIN_OK;
+
+	if (is_set(path))
+		return (PIN_OK);
+	fd = open(path, O_WRONLY | O_CLOEXEC);
+	if (fd < 0 || write(fd, "1", 1) != 1)
+		rc = pin_err_os(err, PIN_EIO, errno, "%s", path);
+	if (fd >= 0)
+		(void)close(fd);
+	return (rc);
+}
+
 void
 host_prepare(struct pin_env *env, int loopback)
 {
-	int fd;
+	struct pin_err err = PIN_ERR_INIT;
 
 	if (!is_set(FORWARD))
 		pin_env_log(env, PIN_LOG_WARN, "net.ipv4.ip_forward is 0: "
 		    "Services cannot be reached from other hosts and pods");
-	if (!loopback || is_set(LOCALNET))
-		return;
-	fd = open(LOCALNET, O_WRONLY | O_CLOEXEC);
-	if (fd < 0 || write(fd, "1", 1) != 1)
-		pin_env_log(env, PIN_LOG_WARN, "%s: %s: node ports do not "
-		    "answer at 127.0.0.1", LOCALNET, strerror(errno));
-	if (fd >= 0)
-		(void)close(fd);
+	if (loopback && host_switch_on(LOCALNET, &err) != PIN_OK)
+		pin_env_log(env, PIN_LOG_WARN,
+		    "%s: node ports do not answer at 127.0.0.1", err.text);
 }
 
 /* ---- flows ------------------------------------------------------- */

@@ -11,6 +11,7 @@
 
 #include "core/program.h"
 #include "host.h"
+#include "virtual.h"
 
 #define LISTING_MAX	((size_t)16 << 20)	/* without elements */
 #define RULES_MAX	((size_t)256 << 20)	/* of a table of iptables */
@@ -168,14 +169,17 @@ void
 modes_retire(struct pin_env *env, enum mode keep)
 {
 	struct pin_err err = PIN_ERR_INIT;
+	int has_table = keep == MODE_NFTABLES || keep == MODE_IPVS;
 	char name[HOST_NAME_SIZE];
 
 	if (geteuid() != 0)
 		return;
 	host_own_name(env, name);
-	if (keep != MODE_NFTABLES && retire_nftables(name, &err) != PIN_OK)
+	if (!has_table && retire_nftables(name, &err) != PIN_OK)
 		pin_env_log(env, PIN_LOG_WARN, "rules of proxy/nftables are "
 		    "still there: %s", err.text);
+	if (keep != MODE_IPVS)
+		(void)virtuals_retire(env);
 	if (keep == MODE_IPTABLES)
 		return;
 	retire_iptables_of(env, "iptables-save", "iptables-restore");

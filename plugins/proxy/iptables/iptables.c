@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "../common/modes.h"
+#include "../common/virtual.h"
 #include "core/program.h"
 
 #define IPT_MAGIC	0x69707470u
@@ -18,6 +19,7 @@ static pin_open_fn ipt_open;
 static pin_close_fn ipt_close;
 static pin_proxy_apply_fn ipt_apply;
 static pin_proxy_serves_fn ipt_does_serve;
+static pin_proxy_drain_fn ipt_drain;
 
 static const struct pin_option options[] = {
 	HOST_OPTIONS,
@@ -29,6 +31,7 @@ static const struct pin_proxy_ops ops = {
 	.apply = ipt_apply,
 	.serves = ipt_does_serve,
 	.wants = PIN_PROXY_SCTP,
+	.drain = ipt_drain,
 };
 
 const struct pin_plugin pin_plugin = {
@@ -112,6 +115,15 @@ ipt_does_serve(void *self, const struct pin_ip *ip, uint16_t port,
 	yes = services_serve(t->now, ip, port, protocol);
 	(void)pthread_mutex_unlock(&t->lock);
 	return (yes && host_has_route(ip, port));
+}
+
+static int
+ipt_drain(void *self)
+{
+	struct iptables *t = self;
+
+	PIN_VALID(t, IPT_MAGIC);
+	return (virtuals_retire(t->env));
 }
 
 static void

@@ -80,8 +80,8 @@ changed(void *arg, const struct service *was, const struct service *is)
 	struct nft_batch *b = arg;
 	uint32_t i = 0, k = 0;
 
-	nft_elements_read(&b->was, was);
-	nft_elements_read(&b->is, is);
+	nft_elements_read(b->nft, &b->was, was);
+	nft_elements_read(b->nft, &b->is, is);
 	if (was != NULL && is != NULL) {
 		sort(&b->was);
 		sort(&b->is);
@@ -240,6 +240,9 @@ put_chains(struct nftables *nft, struct pin_out *o, int are_new)
 			if (!are_new)
 				continue;
 			nft_chain_source(nft, o, name, kind);
+			nft_steer_chain(nft, o, name, kind);
+			if (nft_is_steered(nft, kind))
+				continue;
 			nft_chain_draw(nft, o, name, kind, 4, i);
 			nft_chain_draw(nft, o, name, kind, 6, i);
 		}

@@ -23,6 +23,7 @@ nft_range(struct pin_out *o, const struct pin_cidr *c)
 
 /* What elements of one way in have in common. */
 struct entry {
+	const struct nftables *nft;
 	struct nft_elements *list;
 	const struct service *service;
 	const struct way *way;
@@ -80,10 +81,13 @@ lead_to(const struct entry *e, enum nft_set set, enum nft_kind kind,
 	uint32_t number = kind == TO_NEAR || kind == TO_NEAR_PORT ?
 	    NFT_NEAR_FIRST : 0;
 	struct nft_element *el = element_begin(e, set);
+	int is_steered = nft_is_steered(e->nft, kind);
 
+	if (is_steered)
+		count = 0;
 	key_end(e, el);
 	pin_out_cstr(text, " : goto ");
-	if (s->affinity_s > 0) {
+	if (s->affinity_s > 0 && !is_steered) {
 		char name[NFT_NAME_SIZE];
 
 		nft_sticky_name(s, kind, name);
@@ -94,6 +98,8 @@ lead_to(const struct entry *e, enum nft_set set, enum nft_kind kind,
 		el->count = count;
 	}
 	element_end(e, el);
+	if (is_steered)
+		return;
 	for (uint32_t i = 0; i < s->nendpoints; i++) {
 		const struct pin_endpoint *to = &s->endpoints[i];
 
@@ -177,12 +183,13 @@ way_read(const struct entry *e)
 }
 
 void
-nft_elements_read(struct nft_elements *l, const struct service *s)
+nft_elements_read(const struct nftables *nft, struct nft_elements *l,
+    const struct service *s)
 {
 	l->n = 0;
 	l->text.len = 0;
 	for (uint32_t i = 0; s != NULL && i < s->nways; i++) {
-		struct entry e = { .list = l, .service = s,
+		struct entry e = { .nft = nft, .list = l, .service = s,
 		    .way = &service_ways(s)[i] };
 
 		if (!e.way->is_taken)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause
  *
- * nftables.h -- what the files of this plugin share.
+ * nftables.h -- what the files of this plugin share, also with proxy/ipvs.
  *
  *	packet --guard--> refused? dropped? --services--> way's verdict
  *	    --> chain of its kind and number of endpoints --> map of endpoints
@@ -19,8 +19,9 @@
 
 #include <pintle/arena.h>
 
-#include "../common/services.h"
+#include "../common/host.h"
 
+#define NFT_MAGIC		0x6e667470u
 #define NFT_SYNC_MS		120000	/* one transaction, then it failed */
 #define NFT_TEXT_MAX		((size_t)1 << 30)
 #define NFT_RANGES_MAX		64	/* of one option */
@@ -98,6 +99,9 @@ struct nftables {
 	uint32_t	 loopback_ports;
 	struct pin_cidr	 pods[NFT_RANGES_MAX], nodes[NFT_RANGES_MAX];
 	uint32_t	 npods, nnodes;
+	uint32_t	 ipvs_mark;	/* 0: the table does everything */
+	uint32_t	 nipvs_nodes;	/* addresses with node ports in IPVS */
+	struct pin_ip	 ipvs_nodes[NFT_RANGES_MAX];
 	struct nft_chains chains[NFT_KINDS];
 	struct pin_ip	*hairpins;	/* in order */
 	uint32_t	 nhairpins;
@@ -107,6 +111,29 @@ struct nftables {
 	pthread_mutex_t	 lock;
 	struct services	*now;
 };
+
+/* ---- table.c: what a plugin calls -------------------------------- */
+
+#define NFT_OPTIONS							\
+	HOST_OPTIONS,							\
+	{ "nft", PIN_OPT_STRING, 0, "nft", "the program", 0, 0 }
+
+int	nft_table_open(struct pin_env *, const struct pin_conf *,
+	    PIN_OWN struct nftables **, struct pin_err *);
+int	nft_table_apply(struct nftables *, PIN_OWN struct services *,
+	    const struct pin_proxy_state *, struct pin_err *);
+pin_proxy_serves_fn nft_table_serves;
+pin_close_fn nft_table_close;
+
+/* ---- steer.c: connections that are left to IPVS ------------------ */
+
+/* Does IPVS get all connections of this kind? Then the table has no endpoints
+ * for it, and one chain, with the number 0. */
+int	nft_is_steered(const struct nftables *, enum nft_kind);
+/* The rules of a chain that come before those that draw an endpoint. */
+void	nft_steer_chain(const struct nftables *, struct pin_out *,
+	    const char *chain, enum nft_kind);
+void	nft_steer_rules(const struct nftables *, struct pin_out *);
 
 /* ---- rules.c: what does not depend on Services ------------------- */
 
@@ -125,7 +152,8 @@ void	nft_chain_draw(const struct nftables *, struct pin_out *,
 
 void	nft_ip(struct pin_out *, const struct pin_ip *);
 void	nft_range(struct pin_out *, const struct pin_cidr *);
-void	nft_elements_read(struct nft_elements *, const struct service *);
+void	nft_elements_read(const struct nftables *, struct nft_elements *,
+	    const struct service *);
 
 /* ---- sticky.c: chains of Services with session affinity ---------- */
 

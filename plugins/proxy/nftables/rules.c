@@ -195,6 +195,8 @@ nft_rules(const struct nftables *nft, struct pin_out *o)
 	put_node_ports(nft, o);
 	pin_out_cstr(o, hooks);
 	pin_out_cstr(o, "}\n");
+	if (nft->ipvs_mark != 0)
+		nft_steer_rules(nft, o);
 }
 
 /* ---- chains that draw -------------------------------------------- */

@@ -134,6 +134,7 @@ chain_write(struct nft_batch *b, const struct service *s, enum nft_kind kind,
 	pin_out_printf(&b->sticky, "%s chain inet %s %s\n", is_there ?
 	    "flush" : "add", b->nft->table, name);
 	nft_chain_source(b->nft, &b->sticky, name, kind);
+	nft_steer_chain(b->nft, &b->sticky, name, kind);
 	put_choices(&y, kind, policy, 4);
 	put_choices(&y, kind, policy, 6);
 }
@@ -150,6 +151,8 @@ nft_sticky_change(struct nft_batch *b, const struct service *was,
 	for (enum nft_kind kind = 0; kind < NFT_KINDS; kind++) {
 		int was_there = (before >> kind & 1) != 0;
 
+		if (nft_is_steered(b->nft, kind))
+			continue;
 		if (after >> kind & 1) {
 			chain_write(b, is, kind, policies[kind], was_there);
 		} else if (was_there) {

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "../common/modes.h"
+#include "../common/virtual.h"
 #include "core/loader/loader.h"
 #include "userspace.h"
 
@@ -23,6 +24,7 @@ static pin_open_fn us_open;
 static pin_close_fn us_close;
 static pin_proxy_apply_fn us_apply;
 static pin_proxy_serves_fn us_does_serve;
+static pin_proxy_drain_fn us_drain;
 static pin_proxy_hand_over_fn us_hand_over;
 
 static const struct pin_option us_options[] = {
@@ -55,6 +57,7 @@ static const struct pin_proxy_ops us_ops = {
 	.size = sizeof(us_ops),
 	.apply = us_apply,
 	.serves = us_does_serve,
+	.drain = us_drain,
 	.hand_over = us_hand_over,
 };
 
@@ -195,6 +198,15 @@ us_does_serve(void *self, const struct pin_ip *ip, uint16_t port,
 	yes = us_serves(us, &at, protocol);
 	(void)pthread_mutex_unlock(&us->lock);
 	return (yes);
+}
+
+static int
+us_drain(void *self)
+{
+	struct userspace *us = self;
+
+	PIN_VALID(us, US_MAGIC);
+	return (virtuals_retire(us->env));
 }
 
 static void
