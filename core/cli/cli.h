@@ -85,8 +85,8 @@ pin_verb_fn	pin_verb_up, pin_verb_apiserver;
 pin_verb_fn	pin_verb_node_config, pin_verb_node_shutdown;
 /* core/roles/kubelet.c, core/roles/shim.c */
 pin_verb_fn	pin_verb_kubelet, pin_verb_shim, pin_verb_hold;
-/* core/roles/relay.c */
-pin_verb_fn	pin_verb_relay;
+/* core/roles/dns.c, core/roles/relay.c */
+pin_verb_fn	pin_verb_dns, pin_verb_relay;
 
 /* core/roles/image.c */
 pin_verb_fn	pin_verb_image_import, pin_verb_image_ls, pin_verb_image_rm,

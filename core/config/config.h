@@ -152,6 +152,7 @@ PIN_API int	 pin_config_find(const char *bindir, PIN_OWN char **out,
 extern const struct pin_option pin_dns_options[];
 
 #define PIN_DNS_FORWARDS_MAX	16
+#define PIN_DNS_SERVERS_MAX	3	/* for one domain */
 
 /* Who knows the names below a domain; "": all that nobody else does. */
 struct pin_dns_forward {
@@ -170,6 +171,12 @@ struct pin_dns_config {
 /* Strings live as long as the configuration. */
 PIN_API void	 pin_config_dns(const struct pin_config *,
     struct pin_dns_config *out);
+/* The same values from a command line: "ADDR[:PORT]", a domain, and
+ * "[DOMAIN=]ADDR[:PORT]". */
+int		 pin_dns_parse_address(const char *, struct pin_addr *);
+int		 pin_dns_check_domain(const char *, struct pin_err *);
+int		 pin_dns_add_forward(struct pin_dns_config *, const char *,
+    struct pin_err *);
 
 /* ---- where the role proxy says how it does, typed ------------------ */
 

@@ -6,6 +6,7 @@
 #include "core/dns/dns.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +23,7 @@
 
 struct dns {
 	uint32_t	 magic;
-	uint32_t	 nsynced;	/* of the informers */
+	atomic_uint	 nsynced;	/* of the informers */
 	struct pin_host	*host;
 	struct pin_loop	*loop;
 	struct client	*client;
@@ -114,10 +115,18 @@ read_server(struct pin_str line, struct pin_addr *at)
 
 /* Not ourselves: the questions would go round for ever. */
 static int
-is_own(const struct pin_addr *a, const struct pin_addr *b)
+is_own(const struct pin_addr *server, const struct pin_addr *listen)
 {
-	return (a->family == b->family && a->port == b->port &&
-	    memcmp(a->ip, b->ip, a->family == 4 ? 4 : 16) == 0);
+	static const uint8_t any[16], loopback6[16] = { [15] = 1 };
+	size_t len = server->family == 4 ? 4 : 16;
+
+	if (server->family != listen->family || server->port != listen->port)
+		return (0);
+	if (memcmp(listen->ip, any, len) != 0)
+		return (memcmp(server->ip, listen->ip, len) == 0);
+	if (server->family == 4)
+		return (server->ip[0] == 127);
+	return (memcmp(server->ip, loopback6, len) == 0);
 }
 
 static void
@@ -141,22 +150,29 @@ read_resolv(struct dns *d, const char *path, struct upstream_rule *rule)
 	free(text);
 }
 
-uint32_t
-dns_add_server(struct upstream_rule *rules, uint32_t n, const char *domain,
-    const struct pin_addr *server)
+static struct upstream *
+open_upstream(struct dns *d, const struct dns_opts *o)
 {
-	struct upstream_rule *r = rules;
+	/* The first is for names of no listed domain. */
+	struct upstream_rule rules[PIN_DNS_FORWARDS_MAX + 1] = {
+		{ .domain = "" },
+	};
+	uint32_t n = 1;
 
-	while (r < rules + n && strcmp(r->domain, domain) != 0)
-		r++;
-	if (r == rules + n) {
-		r->domain = domain;
-		r->nservers = 0;
-		n++;
+	for (uint32_t i = 0; i < o->config->nforward; i++) {
+		const struct pin_dns_forward *f = &o->config->forward[i];
+		struct upstream_rule *r = rules;
+
+		while (r < rules + n && strcmp(r->domain, f->domain) != 0)
+			r++;
+		if (r == rules + n)
+			rules[n++].domain = f->domain;
+		PIN_ASSERT(r->nservers < UPSTREAM_SERVERS_MAX);
+		r->server[r->nservers++] = f->server;
 	}
-	if (r->nservers < UPSTREAM_SERVERS_MAX)
-		r->server[r->nservers++] = *server;
-	return (n);
+	if (rules[0].nservers == 0)
+		read_resolv(d, o->resolv, &rules[0]);
+	return (upstream_new(d->loop, rules, n));
 }
 
 /* ---- life ------------------------------------------------------------- */
@@ -190,7 +206,6 @@ dns_open(const struct dns_opts *o, struct pin_addr *bound, struct dns **out,
     struct pin_err *err)
 {
 	struct dns *d = pin_xcalloc(1, sizeof(*d));
-	struct upstream_rule others = { .domain = "" };
 	int rc;
 
 	d->magic = DNS_MAGIC;
@@ -199,13 +214,10 @@ dns_open(const struct dns_opts *o, struct pin_addr *bound, struct dns **out,
 	PIN_ASSERT(pthread_mutex_init(&d->lock, NULL) == 0);
 	PIN_ASSERT(pthread_cond_init(&d->ended, NULL) == 0);
 	*out = d;
-	d->zone = zone_new(o->domain);
+	d->zone = zone_new(o->config->domain);
 	rc = pin_loop_open(o->host, "dns", &d->loop, err);
 	if (rc == PIN_OK) {
-		if (o->nrules == 0)
-			read_resolv(d, o->resolv, &others);
-		d->forward = upstream_new(d->loop, o->nrules > 0 ? o->rules :
-		    &others, o->nrules > 0 ? o->nrules : 1);
+		d->forward = open_upstream(d, o);
 		rc = answerer_open(d->loop, d->zone, d->forward, &o->listen,
 		    bound, &d->serve, err);
 	}
@@ -216,6 +228,12 @@ dns_open(const struct dns_opts *o, struct pin_addr *bound, struct dns **out,
 	if (rc != PIN_OK)
 		dns_close(out);
 	return (rc);
+}
+
+int
+dns_is_ready(const struct dns *d)
+{
+	return (d->nsynced >= INFORMERS);
 }
 
 static void

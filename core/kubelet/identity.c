@@ -144,21 +144,6 @@ prefer_kept(struct kubelet *k, int which, const char *ca_path)
 
 /* ---- to the API server ------------------------------------------------ */
 
-static int
-open_tls(struct kubelet *k, const struct kubeconfig *kc,
-    struct tls_client **tls, struct pin_err *err)
-{
-	const char *cert = kc->cert[0] != '\0' ? kc->cert : NULL,
-	    *key = cert != NULL ? kc->key : NULL;
-
-	if (kc->ca[0] != '\0')
-		return (tls_client_open(k->host, kc->ca, cert, key, tls,
-		    err));
-	pin_log(k->host, PIN_LOG_WARN, "the kubeconfig wants any server to be "
-	    "taken for the API server (insecure-skip-tls-verify)");
-	return (tls_client_open_unsafe(k->host, cert, key, tls, err));
-}
-
 int
 kubelet_remote(struct kubelet *k, const struct kubelet_opts *o,
     const char *context, struct tls_client **tls,
@@ -182,7 +167,7 @@ kubelet_remote(struct kubelet *k, const struct kubelet_opts *o,
 	id->has_proxy |= context != NULL;
 	if (context == NULL && p->kc.cert[0] != '\0' && o->remote)
 		(void)prefer_kept(k, CLIENT, p->kc.ca);
-	rc = open_tls(k, &p->kc, tls, err);
+	rc = kubeconfig_tls(k->host, &p->kc, tls, err);
 	t->tls = *tls;
 	t->name = p->kc.name;
 	t->path = p->url.path;

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/net/tls/tls.h"
 #include "core/pki/context.h"
 
 #define HTTPS		"https://"
@@ -356,4 +357,18 @@ kubeconfig_load(struct pin_host *host, const char *data, const char *path,
 		(void)pin_err_wrap(err, "%s", path);
 	context_close(&r.in);
 	return (rc);
+}
+
+int
+kubeconfig_tls(struct pin_host *host, const struct kubeconfig *kc,
+    struct tls_client **tls, struct pin_err *err)
+{
+	const char *cert = kc->cert[0] != '\0' ? kc->cert : NULL,
+	    *key = cert != NULL ? kc->key : NULL;
+
+	if (kc->ca[0] != '\0')
+		return (tls_client_open(host, kc->ca, cert, key, tls, err));
+	pin_log(host, PIN_LOG_WARN, "the kubeconfig wants any server to be "
+	    "taken for the API server (insecure-skip-tls-verify)");
+	return (tls_client_open_unsafe(host, cert, key, tls, err));
 }

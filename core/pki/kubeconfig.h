@@ -13,6 +13,8 @@
 #define KUBECONFIG_HOST_MAX	254
 #define KUBECONFIG_TOKEN_MAX	16384
 
+struct tls_client;
+
 /* The server's address, and PEM files for TLS: copies below DATA/run/kubelet,
  * whose owner may renew them. */
 struct kubeconfig {
@@ -36,6 +38,9 @@ struct kubeconfig_url {
 int	kubeconfig_load(struct pin_host *, const char *data,
 	    const char *path, const char *context, struct kubeconfig *,
 	    struct pin_err *);
+/* A client with its authority and its certificate. */
+int	kubeconfig_tls(struct pin_host *, const struct kubeconfig *,
+	    PIN_OWN struct tls_client **, struct pin_err *);
 /* https://HOST[:PORT][/PATH]. */
 int	kubeconfig_url(const char *text, struct kubeconfig_url *,
 	    struct pin_err *);

@@ -177,23 +177,17 @@ dns_transport(void *arg, struct pin_loop *loop)
 static int
 open_dns(struct role *role, struct pin_host *host, struct pin_err *err)
 {
-	struct upstream_rule rules[PIN_DNS_FORWARDS_MAX] = { 0 };
 	struct apiserver *srv = role->srv;
-	struct dns_opts o = { .host = host, .transport = dns_transport,
-	    .arg = srv, .resolv = "/etc/resolv.conf", .rules = rules };
 	struct pin_dns_config c;
+	struct dns_opts o = { .host = host, .transport = dns_transport,
+	    .arg = srv, .resolv = "/etc/resolv.conf", .config = &c };
 	struct pin_addr bound;
 	char text[96];
-	uint32_t i;
 	int rc;
 
 	pin_config_dns(pin_plugins_config(srv->plugins), &c);
 	if (c.address == NULL || srv->advertise[0] == '\0')
 		return (PIN_OK);
-	for (i = 0; i < c.nforward; i++)
-		o.nrules = dns_add_server(rules, o.nrules,
-		    c.forward[i].domain, &c.forward[i].server);
-	o.domain = c.domain;
 	snprintf(text, sizeof(text), strchr(srv->advertise, ':') != NULL ?
 	    "[%s]:%u" : "%s:%u", srv->advertise, c.port);
 	rc = pin_addr_parse(text, &o.listen, err);

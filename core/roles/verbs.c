@@ -61,6 +61,16 @@ static const struct pin_flag kubelet_flags[] = {
 	{ NULL, NULL, NULL }
 };
 
+static const struct pin_flag dns_flags[] = {
+	{ "kubeconfig", "FILE", "default: the service account of this pod" },
+	{ "listen", "ADDR[:PORT]", "UDP and TCP; default: 0.0.0.0:53" },
+	{ "domain", "NAME", "default: cluster.local" },
+	{ "forward", "LIST",
+	    "[DOMAIN=]ADDR[:PORT],...; default: /etc/resolv.conf" },
+	{ "health", "ADDR:PORT", "serve /livez and /readyz there, by HTTP" },
+	{ NULL, NULL, NULL }
+};
+
 const struct pin_verb pin_verbs[] = {
 	{ "up", "", "a whole node",
 	    "Starts everything this build has of a node, stays in the\n"
@@ -127,6 +137,11 @@ const struct pin_verb pin_verbs[] = {
 	    "from `pintle node config`. What runs goes on when the agent\n"
 	    "stops. Two agents on one machine need two names and two DIRs.\n",
 	    kubelet_flags, 0, 0, pin_verb_kubelet },
+	{ "dns", "", "the cluster's DNS server alone",
+	    "Answers for the names of Services and pods, and forwards other\n"
+	    "questions. Must be allowed to list and watch Services,\n"
+	    "EndpointSlices and Namespaces. Prints `listening ADDR:PORT`.\n",
+	    dns_flags, 0, 0, pin_verb_dns },
 	{ "node config", "NAME FILE", "what one more node needs to join",
 	    "Signs, with the keys in DIR/pki, the certificates of node NAME\n"
 	    "and of its proxy, and writes them as a kubeconfig, mode 0600,\n"
