@@ -7,10 +7,10 @@
 # figure: ours, the peer's, how many times better ours is, floor, aim, verdict.
 # usage: run.sh [BUILD]     SECONDS_EACH=5 ROUNDS=3 CONF=conf/pintle.conf
 #	BENCH="start idle create get list watch pods grow streams services
-#	    programs"
+#	    dns proxy node programs"
 #	KUBE_APISERVER=FILE ETCD=FILE: the reference; else from PATH; "": none
-# Needs curl, wrk, nginx, kubectl; says what it skips. How to read it, and what
-# the reference is given: docs/performance.md.
+# Needs curl, wrk, nginx, kubectl, dnsperf, unbound, haproxy; says what it
+# skips. How to read it, and what the reference is given: docs/performance.md.
 set -u
 B=${1:-build}
 B=$(cd "$B" && pwd) || exit 2
@@ -193,6 +193,14 @@ load_services() {
 	    > "$W/services" && cat "$W/services"
 }
 
+in_own_network() {	# LOAD
+	(cd "$ROOT" && LOAD=$1 TARGET=$target SECONDS_EACH=$T PIN_BUILD=$B \
+	    sh tests/bench/network.sh)
+}
+load_dns() { in_own_network dns; }
+load_proxy() { in_own_network proxy; }
+load_node() { in_own_network node; }
+
 load_programs() {
 	if [ "$target" = core ]; then
 		hash=$("$B/tests/bench/hash")
@@ -207,11 +215,20 @@ load_programs() {
 
 # ---- the driver --------------------------------------------------------------
 
+lacks_for_network() {	# PROGRAM...
+	for program in ip nft python3 "$@"; do
+		command -v "$program" > /dev/null || echo "no $program"
+	done
+	unshare -nm true 2> /dev/null || echo 'needs root on Linux'
+}
 # What this load cannot do without and is not here.
 lacks() {	# LOAD
 	case $1 in
 	create | get)
 		command -v wrk > /dev/null || echo 'no wrk' ;;
+	dns)	lacks_for_network dnsperf ;;
+	proxy)	lacks_for_network wrk nginx ;;
+	node)	lacks_for_network crun ;;
 	services)
 		command -v nft > /dev/null || echo 'no nft'
 		unshare -n true 2> /dev/null || echo 'needs root on Linux' ;;
@@ -269,7 +286,7 @@ report() {	# LOAD
 	}'
 }
 
-all="start idle create get list watch pods grow streams services programs"
+all=$(rows | awk '{ print $1 }' | uniq)
 loads=${BENCH:-$all}
 for load in $loads; do
 	rows | grep -q "^${load}[[:space:]]" || {

@@ -35,7 +35,8 @@ have() {
 	case $1 in
 	reference)
 		[ -x "$KUBE_APISERVER" ] && [ -x "$ETCD" ] ;;
-	nginx)	command -v nginx > /dev/null ;;
+	nginx | unbound | haproxy)
+		command -v "$1" > /dev/null ;;
 	*)	true ;;
 	esac
 }
