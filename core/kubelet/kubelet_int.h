@@ -80,6 +80,7 @@ struct pull_volume;
 struct pulls;
 struct pressure;
 struct rates;
+struct resources;
 struct serve;
 struct tasks;
 struct token;
@@ -275,6 +276,7 @@ struct kubelet {
 	struct mirrors	*mirrors;
 	struct shutdown	*shutdown;	/* shutdown.h */
 	struct devices	*devices;	/* devices.h */
+	struct resources *resources;	/* resources/resources.h */
 	struct pin_msg	 start, stop;
 	uint32_t	 running, gone;
 	struct serve	*serve;

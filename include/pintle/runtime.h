@@ -35,6 +35,34 @@ struct pin_device {
 	const char	*source, *target, *access;
 };
 
+#define PIN_HUGEPAGE_SIZES_MAX	8
+
+/* Limits on huge pages, in bytes. A limit of 0 forbids pages of that size; a
+ * size that is not listed is not limited. Since 1.8. */
+struct pin_hugepages {
+	uint32_t	 n;
+	uint32_t	 pad;
+	struct {
+		int64_t	 page_size, limit;
+	} of[PIN_HUGEPAGE_SIZES_MAX];
+};
+
+enum {
+	PIN_QOS_GUARANTEED = 0,
+	PIN_QOS_BURSTABLE = 1,
+	PIN_QOS_BEST_EFFORT = 2,
+};
+
+/* What the containers of a pod may use together, including the pod's overhead.
+ * Since 1.8. */
+struct pin_pod_limits {
+	uint32_t	 size;
+	uint32_t	 qos;		/* PIN_QOS_... */
+	int64_t		 cpu_milli, memory, pids;	/* 0: no limit */
+	int64_t		 cpu_request;
+	struct pin_hugepages hugepages;
+};
+
 /* Strings end in NUL; lists end in NULL. */
 struct pin_container {
 	uint32_t	 size;
@@ -68,6 +96,12 @@ struct pin_container {
 	/* Since 1.6: devices that the agent has given it. */
 	uint32_t	 ndevices;
 	const struct pin_device *devices;
+	/* Since 1.8. */
+	const struct pin_pod_limits *pod_limits;	/* NULL: none */
+	const struct pin_hugepages *hugepages;		/* NULL: no limits */
+	/* The CPUs and NUMA nodes it may use, as in "0-3,8"; NULL: all. */
+	const char	*cpus, *memory_nodes;
+	int64_t		 swap;		/* bytes it may swap out; 0: none */
 };
 
 struct pin_container_state {
@@ -246,6 +280,7 @@ struct pin_container_limits {
 	int64_t		 cpu_milli;	/* 0: none any more */
 	int64_t		 memory;
 	int64_t		 cpu_request;
+	int64_t		 swap;		/* since 1.8 */
 };
 /* They hold when it returns, all or none of them; the container runs on.
  * PIN_EAGAIN: it uses more memory than that now. PIN_EINVALID: this node cannot
@@ -297,6 +332,30 @@ struct pin_image_collect {
 typedef int pin_runtime_collect_fn(void *self, struct pin_image_collect *,
     struct pin_err *);
 
+/* ---- limits above the container, and CPU pinning; since 1.8 ----------- */
+
+/* Replaces the pod_limits that the pod's containers were started with. Errors
+ * are those of `update`; a pod without containers is PIN_OK. */
+typedef int pin_runtime_update_pod_fn(void *self, const char *pod_uid,
+    const struct pin_pod_limits *, struct pin_err *);
+
+/* What all pods of the node may use together. */
+struct pin_node_limits {
+	uint32_t	 size;
+	uint32_t	 pad;
+	int64_t		 memory, pids;	/* 0: no limit */
+	int64_t		 cpu_request;	/* weight against the rest of the OS */
+	int64_t		 burstable_cpu_request;	/* sum over that class */
+};
+/* Called after every start and whenever the limits change, never twice at
+ * once. A runtime need not remember them while it has no containers. */
+typedef int pin_runtime_update_node_fn(void *self,
+    const struct pin_node_limits *, struct pin_err *);
+
+/* Moves a running container to other CPUs. PIN_ENOTFOUND: it does not run. */
+typedef int pin_runtime_set_cpus_fn(void *self, const char *id,
+    const char *cpus, struct pin_err *);
+
 struct pin_runtime_ops {
 	uint32_t		 size;
 	uint32_t		 pad;
@@ -326,6 +385,12 @@ struct pin_runtime_ops {
 	/* Since 1.8, for images that are not in the node's store. */
 	pin_runtime_images_fn	*images;
 	pin_runtime_collect_fn	*collect;
+	/* Since 1.8. Having update_pod promises that pod_limits is honoured,
+	 * having set_cpus that cpus and memory_nodes are. Otherwise a pod that
+	 * depends on them waits, and says why. */
+	pin_runtime_update_pod_fn *update_pod;
+	pin_runtime_update_node_fn *update_node;
+	pin_runtime_set_cpus_fn	*set_cpus;
 };
 
 #endif
