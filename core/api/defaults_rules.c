@@ -510,6 +510,19 @@ rule_crd_stored(RULE_ARGS)
 	    "storedVersions", list);
 }
 
+static void
+rule_pod_cidrs(RULE_ARGS)
+{
+	pin_node range = pin__rule_get(c, o, "podCIDR"), list;
+
+	(void)f;
+	if (unset(c, o, "podCIDR") || !unset(c, o, "podCIDRs"))
+		return;
+	list = pin__rule_tree(c, t, o, "podCIDRs", PIN_ARRAY);
+	if (list != 0)
+		(void)pin_obj_add_node(c->out, list, c->out, range);
+}
+
 /* ---- the table ------------------------------------------------------ */
 
 typedef void rule_fn(struct pin__conform *, struct pin_type, pin_node,
@@ -534,6 +547,7 @@ static rule_fn *const rules[PIN_RULE__COUNT] = {
 	[PIN_RULE_STRING_DATA] = rule_string_data,
 	[PIN_RULE_CLAIM_TEMPLATE_TYPE] = rule_claim_template_type,
 	[PIN_RULE_SERVICE_ACCOUNT_ALIAS] = rule_service_account_alias,
+	[PIN_RULE_POD_CIDRS] = rule_pod_cidrs,
 };
 
 void
