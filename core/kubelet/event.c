@@ -256,11 +256,10 @@ tell_first(struct pin_msg *msg)
 static void
 push(struct kubelet *k, struct kevent *e)
 {
-	int post = 0;
-
 	e->at_s = pin_host_wall(k->host) / 1000000000;
 	pthread_mutex_lock(&k->lock);
-	if (k->nevents >= KUBELET_EVENTS_MAX) {
+	/* A plugin's thread may outlive the loop. */
+	if (k->nevents >= KUBELET_EVENTS_MAX || k->views_over) {
 		pthread_mutex_unlock(&k->lock);
 		free(e);
 		return;
@@ -268,13 +267,12 @@ push(struct kubelet *k, struct kevent *e)
 	*k->events_tail = e;
 	k->events_tail = &e->next;
 	k->nevents++;
-	if (!k->events_busy)
-		post = (int)(k->events_busy = 1);
-	pthread_mutex_unlock(&k->lock);
-	if (post) {
+	if (!k->events_busy) {
+		k->events_busy = 1;
 		k->event_msg.fn = tell_first;
 		pin_loop_post(k->loop, &k->event_msg);
 	}
+	pthread_mutex_unlock(&k->lock);
 }
 
 void
