@@ -21,6 +21,7 @@
 #include "core/kubelet/links.h"
 #include "core/kubelet/manifests.h"
 #include "core/kubelet/needs.h"
+#include "core/kubelet/networks.h"
 #include "core/kubelet/pulls.h"
 #include "core/kubelet/shutdown.h"
 #include "core/kubelet/pressure.h"
@@ -69,19 +70,6 @@ open_plugins(struct kubelet *k, const struct kubelet_opts *o,
 	k->net_self = net->self;
 	pin_config_kubelet(pin_plugins_config(k->plugins), &k->conf);
 	return (PIN_OK);
-}
-
-static int
-start_network(struct kubelet *k, struct pin_err *err)
-{
-	struct pin_ip ips[KUBELET_IPS_MAX];
-	struct pin_network_node node = { .size = sizeof(node),
-	    .name = k->node, .ips = ips, .nips = node_ips(k, ips) };
-
-	if (!PIN_HAS(k->net, start) || k->net->start(k->net_self, &node,
-	    err) == PIN_OK)
-		return (PIN_OK);
-	return (pin_err_wrap(err, "network"));
 }
 
 static int
@@ -185,7 +173,7 @@ kubelet_open(const struct kubelet_opts *o, struct kubelet **out,
 		rc = pulls_open(k, &images, err);
 	}
 	if (rc == PIN_OK)
-		rc = start_network(k, err);
+		rc = networks_start(k, err);
 	if (rc == PIN_OK)
 		rc = shutdown_open(k, err);
 	if (rc == PIN_OK)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/kubelet/kubelet_int.h"
+#include "core/kubelet/networks.h"
 #include "core/kubelet/sandbox.h"
 
 #define ASK_MS	200		/* what the plugin waits for may be there */
@@ -71,8 +72,7 @@ pod_net_make(struct kpod *pod)
 		return (1);
 	n.host_network = (uint32_t)pin_obj_true(pod->obj, pin_obj_at(
 	    pod->obj, pin_obj_root(pod->obj), "spec", "hostNetwork", NULL));
-	if (pod->k->net->setup(pod->k->net_self, &n, &pod->net, &err) !=
-	    PIN_OK) {
+	if (networks_setup(pod->k, &n, &pod->net, &err) != PIN_OK) {
 		wait_for_net(pod, &err);
 		return (0);
 	}
@@ -86,10 +86,14 @@ pod_net_end(struct kpod *pod, struct pin_err *err)
 {
 	struct pin_pod_net n = { .size = sizeof(n), .uid = pod->uid,
 	    .namespace = pod->ns, .name = pod->name };
+	int rc;
 
 	if (pod_has_sandbox(pod))
 		return (pod->rt->sandbox_end(pod->rt_self, pod->uid, err));
-	return (pod->k->net->teardown(pod->k->net_self, &n, err));
+	rc = networks_teardown(pod->k, &n, err);
+	if (rc != PIN_OK)
+		event_pod(pod, NULL, 1, "FailedKillPod", "%s", err->text);
+	return (rc);
 }
 
 /* One that cannot be taken down now is when the pod is deleted. */

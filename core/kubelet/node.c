@@ -15,6 +15,7 @@
 
 #include "core/kubelet/folders.h"
 #include "core/kubelet/kubelet_int.h"
+#include "core/kubelet/networks.h"
 #include "core/kubelet/sandbox.h"
 #include "lib/timefmt/timefmt.h"
 
@@ -108,7 +109,8 @@ greet(struct knode *n)
 
 static void	look_at_taints(struct knode *);
 
-/* The second says where folders for claims are made (folders.h). */
+/* The second says where folders for claims are made (folders.h), the third
+ * whether the API server has to warn the author of a NetworkPolicy. */
 static void
 put_annotations(const struct kubelet *k, struct pin_out *o)
 {
@@ -119,6 +121,8 @@ put_annotations(const struct kubelet *k, struct pin_out *o)
 	    "controller-managed-attach-detach\":\"true\","
 	    "\"pintle.dev/volumes\":");
 	pin_json_quote(o, pin_str(dir));
+	pin_out_printf(o, ",\"pintle.dev/network-policy\":\"%s\"",
+	    networks_enforce_policies(k) ? "true" : "false");
 	pin_out_cstr(o, "},");
 }
 

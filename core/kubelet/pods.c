@@ -13,6 +13,7 @@
 #include "core/kubelet/links.h"
 #include "core/kubelet/manifests.h"
 #include "core/kubelet/needs.h"
+#include "core/kubelet/networks.h"
 #include "core/kubelet/tokens.h"
 
 /* ---- workers ----------------------------------------------------- */
@@ -241,8 +242,8 @@ orphan_networks(struct kubelet *k)
 	uids = pin_xcalloc(n + 1, sizeof(*uids));
 	for (i = 0; i < n; i++)
 		uids[i] = held[i];
-	if (PIN_HAS(k->net, known) && !k->orphans_remain)
-		k->net->known(k->net_self, uids, n);
+	if (!k->orphans_remain)
+		networks_known(k, uids, n);
 	k->orphans_remain = 0;
 	for (i = 0; i < k->nrt; i++) {
 		const struct pin_runtime_ops *rt = k->rt[i].ops;

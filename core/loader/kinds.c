@@ -84,7 +84,13 @@ static const struct need needs[] = {
 	MUST(RUNTIME, pin_runtime_ops, kill),
 	MUST(RUNTIME, pin_runtime_ops, remove),
 	MUST(RUNTIME, pin_runtime_ops, list),
-	MUST(NETWORK, pin_network_ops, setup),
+	{ PIN_KIND_NETWORK, ANY, AT(pin_network_ops, setup),
+	    AT(pin_network_ops, enforce), "setup or enforce" },
+	{ PIN_KIND_NETWORK, PIN_SECTION_NETWORK, AT(pin_network_ops, setup),
+	    AT(pin_network_ops, setup), "set up networks" },
+	{ PIN_KIND_NETWORK, PIN_SECTION_NETWORK_POLICY,
+	    AT(pin_network_ops, enforce), AT(pin_network_ops, enforce),
+	    "enforce policies" },
 	MUST(NETWORK, pin_network_ops, teardown),
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause
  *
- * network.h -- how a pod gets its address.
+ * network.h -- how a pod gets its address (the section `network`), and which
+ * traffic it may send and receive (the section `network-policy`).
  * Threads: the work pool, several pods at once; may block.
  * Contract: setup is idempotent for a pod uid, also after a restart of the
  * agent; teardown leaves nothing and may be called for a pod that was never
@@ -10,7 +11,7 @@
 
 #include <pintle/plugin.h>
 
-#define PIN_NETWORK_ABI		PIN_ABI(1, 1) /* history: docs/abi/network.md */
+#define PIN_NETWORK_ABI		PIN_ABI(1, 2) /* history: docs/abi/network.md */
 
 #define PIN_POD_IPS_MAX		4
 
@@ -56,6 +57,9 @@ struct pin_network_node {
 	uint32_t	 nips;
 	const char	*name;
 	const struct pin_ip *ips;
+	/* Since 1.2: the plugins in the sections network, network-policy and
+	 * proxy, by the names they give themselves. NULL: there is none. */
+	const char	*network, *policy, *proxy;
 };
 
 /* Once, before anything else, on the control thread. */
@@ -66,6 +70,15 @@ typedef int pin_network_start_fn(void *self, const struct pin_network_node *,
 typedef void pin_network_known_fn(void *self, const char *const *uids,
     uint32_t n);
 
+/* ---- since 1.2 ---------------------------------------------------------- */
+
+/* What a plugin in `network-policy` has instead of setup. It follows every
+ * setup that gave a pod a network of its own; no container starts before it has
+ * succeeded. Errors as for setup. The plugin's start comes after the network
+ * plugin's, its teardown and known before. */
+typedef int pin_network_enforce_fn(void *self, const struct pin_pod_net *,
+    const struct pin_pod_net_result *, struct pin_err *);
+
 struct pin_network_ops {
 	uint32_t		 size;
 	uint32_t		 pad;
@@ -74,6 +87,8 @@ struct pin_network_ops {
 	/* Since 1.1; either may be NULL. */
 	pin_network_start_fn	*start;
 	pin_network_known_fn	*known;
+	/* Since 1.2. */
+	pin_network_enforce_fn	*enforce;
 };
 
 #endif

@@ -6,7 +6,7 @@
  * Contract: pintle/network.h. */
 #include <pintle/network.h>
 
-#include <string.h>
+#include "common/pod.h"
 
 static pin_open_fn host_open;
 static pin_network_setup_fn host_setup;
@@ -40,18 +40,11 @@ static int
 host_setup(void *self, const struct pin_pod_net *pod,
     struct pin_pod_net_result *res, struct pin_err *err)
 {
-	uint32_t i, n = pod->nnode_ips;
-
 	(void)self;
-	if (n == 0)
+	if (pod->nnode_ips == 0)
 		return (pin_err_set(err, PIN_EUNAVAIL, "pod %s/%s: the node "
 		    "has no address", pod->namespace, pod->name));
-	if (n > PIN_POD_IPS_MAX)
-		n = PIN_POD_IPS_MAX;
-	for (i = 0; i < n; i++)
-		res->ips[i] = pod->node_ips[i];
-	res->nips = n;
-	res->netns[0] = '\0';
+	pod_use_node_network(pod, res);
 	return (PIN_OK);
 }
 

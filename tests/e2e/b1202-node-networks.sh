@@ -14,15 +14,8 @@ machine n3 198.51.100.30 198.51.100.1
 for n in data n2 n3; do demo_image "$W/$n"; done
 bridge_config process
 up_start --config "$W/bridge.conf" --node-name n1
-join() { # NODE
-	"$PINTLE" node config "$1" "$W/$1.kubeconfig" --data "$DATA" \
-	    --server "https://192.0.2.10:${UP_LISTEN#*:}" > "$W/join" 2>&1 ||
-	    bail "$(cat "$W/join")"
-	bg on "$1" "$PINTLE" kubelet --data "$W/$1" --kubeconfig \
-	    "$W/$1.kubeconfig" --node-name "$1" --config "$W/bridge.conf"
-}
-join n2
-join n3
+start_agent n2
+start_agent n3
 wait_for 20 k get serviceaccount default
 wait_for 20 k wait node/n1 node/n2 node/n3 --for=condition=Ready --timeout=1s
 for n in 1 2 3; do

@@ -64,6 +64,94 @@ bridge_config() { # RUNTIME
 	    conf/pintle.conf > "$W/bridge.conf"
 	export CLUSTER_IPS=1	# for up_start
 }
+# policy_config: $W/bridge.conf as up.sh makes it for root, with both families.
+policy_config() {
+	e_ranges='cluster-cidr = ("10.244.0.0/16", "fd00:244::/56");'
+	sed -f scripts/bridge.sed -e "s|cluster-cidr = [^;]*;|$e_ranges|" \
+	    conf/pintle.conf > "$W/bridge.conf"
+}
+# start_agent NODE [CONFIG]: on the machine of that name; sets AGENT, BG_LOG.
+start_agent() {
+	[ -e "$W/$1.kubeconfig" ] ||
+	    "$PINTLE" node config "$1" "$W/$1.kubeconfig" --data "$DATA" \
+	    --server "https://192.0.2.10:${UP_LISTEN#*:}" > "$W/join" 2>&1 ||
+	    bail "$(cat "$W/join")"
+	e_no_registries "$W/$1"
+	bg on "$1" "$PINTLE" kubelet --data "$W/$1" --kubeconfig \
+	    "$W/$1.kubeconfig" --node-name "$1" --config "${2:-$W/bridge.conf}"
+	AGENT=$BG_PID
+}
+# kill_agent: the one in AGENT, with SIGKILL.
+kill_agent() {
+	kill -9 "$AGENT"
+	wait "$AGENT" 2> /dev/null
+	E_PIDS=$(echo " $E_PIDS " | sed "s/ $AGENT / /")
+}
+# has_event NAME REASON PATTERN: about the object of that name.
+has_event() {
+	k get events -A --field-selector "involvedObject.name=$1,reason=$2" \
+	    -o 'jsonpath={range .items[*]}{.message}{"\n"}{end}' > "$W/events"
+	cat "$W/events"
+	grep -q "$3" "$W/events"
+}
+# breakable_nft: from now on, nft fails at the end of every transaction that
+# contains the text in $W/break-nft, as long as that file exists.
+breakable_nft() {
+	mkdir -p "$W/bin"
+	cat > "$W/bin/nft" <<-S
+	#!/bin/sh
+	nft=$(command -v nft)
+	[ "\$1" = -f ] && [ -e "$W/break-nft" ] || exec \$nft "\$@"
+	rules=\$(cat)
+	! echo "\$rules" | grep -qFf "$W/break-nft" ||
+	    rules="\$rules; delete table inet no-such-table"
+	echo "\$rules" | \$nft "\$@"
+	S
+	chmod +x "$W/bin/nft"
+	PATH=$W/bin:$PATH
+}
+# sleeper NAME NODE [METADATA-FIELDS [CONTAINER-FIELDS]]: a Pod, labelled
+# app=NAME, that does nothing.
+sleeper() {
+	cat <<-Y
+	---
+	apiVersion: v1
+	kind: Pod
+	metadata: {name: $1, labels: {app: $1}, ${3:-}}
+	spec:
+	  nodeName: $2
+	  terminationGracePeriodSeconds: 1
+	  containers:
+	  - {name: c, image: "hello:1", ${4:+$4,}
+	     command: [sh, -c, "trap exit TERM; sleep 900 & wait"]}
+	Y
+}
+# apply_input: what kubectl said is in $W/apply.
+apply_input() {
+	k apply -f - > "$W/apply" 2>&1 || diag "$(cat "$W/apply")"
+}
+pods_ready() { # [NAME...]: these, or all
+	[ $# -gt 0 ] || set -- --all -A
+	wait_for 60 k wait pod "$@" --for=condition=Ready --timeout=5s
+}
+# list_hosts: tells `reach` of all pods, of the node n1 and of the world.
+list_hosts() {
+	e_fields='{.metadata.name} /run/netns/*-{.metadata.uid}'
+	e_fields="$e_fields {.status.podIPs[*].ip}"
+	{
+		echo "n1 /proc/$$/ns/net 192.0.2.10"
+		echo 'world /run/netns/world 192.0.2.1'
+		k get pods -A -o \
+		    "jsonpath={range .items[*]}$e_fields{\"\\n\"}{end}"
+	} > "$W/hosts"
+}
+# reach CLAIM PROBE...: soon all probes end as they say (tests/lib/reach.py).
+reach() {
+	e_claim=$1
+	shift
+	poll 30 python3 tests/lib/reach.py "$W/hosts" "$@"
+	is "$e_claim" "$(out)" 'as expected'
+}
 # demo_image: hello:1, a busybox whose web server says who it is.
 demo_image() {
 	sh scripts/demo-image.sh "$W/hello.tar" > "$W/demo.log" 2>&1 ||
@@ -93,4 +181,11 @@ left_of_pods() {
 		[ ! -e "$e_place" ] || echo "${e_place##*/}"
 	done
 	ip -o link | sed -n 's/^[0-9]*: \(pod[0-9a-f]*\)@.*/\1/p'
+}
+policy() { # NAME SPEC-FIELDS: a NetworkPolicy
+	cat <<-Y
+	---
+	{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy,
+	 metadata: {name: $1}, spec: {$2}}
+	Y
 }

@@ -47,6 +47,10 @@ OWN = [
     {"kind": "ClusterRoleBinding", "metadata": {"name": "pintle:dns"},
         "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": "pintle:dns"},
         "subjects": [{"apiGroup": RBAC, "kind": "User", "name": "system:kube-dns"}]},
+    {"kind": "ClusterRole", "metadata": {"name": "pintle:network-policy"}, "rules": [
+        {"apiGroups": [""], "resources": ["namespaces", "pods"], "verbs": ["list", "watch"]},
+        {"apiGroups": ["networking.k8s.io"], "resources": ["networkpolicies"],
+            "verbs": ["list", "watch"]}]},
     role("pintle:certificate-controller", {"resourceNames": ["kubernetes.io/kubelet-serving"],
         "resources": ["signers"], "verbs": ["approve"]}),
     role("pintle:node-serving", {"resources": [CSR + "/selfnodeserving"], "verbs": ["create"]}),

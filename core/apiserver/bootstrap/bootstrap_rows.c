@@ -144,14 +144,42 @@ has_node_authorizer(const struct apiserver *srv)
 	return (0);
 }
 
+/* To enforce NetworkPolicies a node has to see all pods, which is more than it
+ * may otherwise: only where the configuration asks for it. */
+static const struct row policy_row = { "", "pintle:network-policy", "",
+    "'roleRef':{'apiGroup':'rbac.authorization.k8s.io','kind':'ClusterRole',"
+    "'name':'pintle:network-policy'},'subjects':[{'apiGroup':"
+    "'rbac.authorization.k8s.io','kind':'Group','name':'system:nodes'}]",
+    clusterrolebindings, 0 };
+
+static int
+has_network_policy(const struct apiserver *srv)
+{
+	const struct pin_config *c = pin_plugins_config(srv->plugins);
+
+	return (pin_config_count(c, PIN_SECTION_NETWORK_POLICY) > 0 &&
+	    !pin_config_entry(c, PIN_SECTION_NETWORK_POLICY, 0)->off);
+}
+
+static int
+put_or_remove(struct bootstrap *b, const struct row *row, int is_wanted,
+    struct pin_err *err)
+{
+	if (is_wanted)
+		return (put_rows(b, row, 1, bootstrap_repair, err));
+	return (bootstrap_remove(b, kinds[row->kind].group, "v1",
+	    kinds[row->kind].resource, row->name, err));
+}
+
 int
 bootstrap_nodes(struct bootstrap *b, struct apiserver *srv,
     struct pin_err *err)
 {
-	if (!has_node_authorizer(srv))
-		return (put_rows(b, &nodes_row, 1, bootstrap_repair, err));
-	return (bootstrap_remove(b, kinds[nodes_row.kind].group, "v1",
-	    kinds[nodes_row.kind].resource, nodes_row.name, err));
+	int rc = put_or_remove(b, &nodes_row, !has_node_authorizer(srv), err);
+
+	if (rc != PIN_OK)
+		return (rc);
+	return (put_or_remove(b, &policy_row, has_network_policy(srv), err));
 }
 
 int

@@ -583,6 +583,7 @@ warn_object(struct request *r)
 	if (r->info.subresource.len > 0)
 		return;
 	warn_idle(r);
+	warn_unenforced_policy(r);
 	for (i = 0; i < PIN_LEN(looked); i++)
 		if (pin_str_is(r->info.resource, looked[i].resource) &&
 		    pin_str_is(r->info.group, looked[i].group))

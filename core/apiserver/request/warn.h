@@ -45,6 +45,9 @@ void	warn_say(struct warn *, const char *fmt, ...) PIN_PRINTF(2, 3);
 /* The path of the place. */
 void	warn_path(const struct warn *, char out[WARN_PATH_MAX]);
 
+/* If the request writes a NetworkPolicy: the nodes that do not enforce it. */
+void	warn_unenforced_policy(struct request *);
+
 warn_check_fn warn_hidden_env, warn_ports, warn_seccomp_pod,
     warn_of_container, warn_headless, warn_external, warn_indexed,
     warn_address;

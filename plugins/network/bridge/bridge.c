@@ -47,19 +47,14 @@ static int
 bridge_open(struct pin_env *env, const struct pin_conf *conf, void **self,
     struct pin_err *err)
 {
-	const char *data = pin_env_data(env);
 	struct bridge *b = pin_xcalloc(1, sizeof(*b));
-	size_t size = strlen(data) + sizeof("/network");
 
 	(void)err;
 	b->env = env;
 	b->vxlan_port = (uint16_t)pin_conf_int(conf, "vxlan-port");
-	b->dir = pin_xmalloc(size);
-	(void)snprintf(b->dir, size, "%s/network", data);
 	(void)pthread_mutex_init(&b->lock, NULL);
 	(void)pthread_mutex_init(&b->base, NULL);
 	(void)pthread_mutex_init(&b->rules, NULL);
-	(void)pthread_cond_init(&b->wake, NULL);
 	*self = b;
 	return (PIN_OK);
 }
@@ -71,11 +66,13 @@ bridge_close(void *self)
 	struct bridge *b = self;
 	struct net_node *node;
 	struct net_pod *p;
+	int was_started = b->worker != NULL;
 
-	cluster_stop(b);
-	if (b->pods == NULL && b->has_base) {
+	if (was_started)
+		cluster_stop(b);
+	if (was_started && b->pods == NULL) {
 		rules_remove(b);
-		(void)ways_set(b, NULL, NULL, 0, NULL);
+		(void)ways_set(b, NULL, &b->own, NULL);
 		wire_end(b);
 	}
 	while ((p = b->pods) != NULL) {
@@ -86,36 +83,22 @@ bridge_close(void *self)
 		b->nodes = node->next;
 		free(node);
 	}
-	(void)pthread_cond_destroy(&b->wake);
 	(void)pthread_mutex_destroy(&b->rules);
 	(void)pthread_mutex_destroy(&b->base);
 	(void)pthread_mutex_destroy(&b->lock);
-	free(b->nft);
-	free(b->dir);
 	free(b);
 }
 
-static uint32_t
-hash(uint32_t h, const char *s)
+/* For scripts/down.sh, which removes what has this number. */
+static int
+write_id(const struct bridge *b, struct pin_err *err)
 {
-	do				/* FNV-1a, with the NUL */
-		h = (h ^ (uint8_t)*s) * 16777619u;
-	while (*s++ != '\0');
-	return (h);
-}
-
-static void
-names_make(struct names *n, const char *data, const char *node)
-{
-	char *path = realpath(data, NULL);
-	uint32_t h = hash(hash(2166136261u, path != NULL ? path : data),
-	    node);
+	char *path = data_path(b->env, NET_RECORDS, ".id");
+	int rc = pin_path_replace(pin_env_host(b->env), path, b->names.id,
+	    strlen(b->names.id), 0, err);
 
 	free(path);
-	(void)snprintf(n->id, sizeof(n->id), "%08x", (unsigned int)h);
-	(void)snprintf(n->bridge, sizeof(n->bridge), "pinbr%s", n->id);
-	(void)snprintf(n->vxlan, sizeof(n->vxlan), "pinvx%s", n->id);
-	(void)snprintf(n->table, sizeof(n->table), "pintle-pods-%s", n->id);
+	return (rc);
 }
 
 static int
@@ -127,13 +110,16 @@ bridge_start(void *self, const struct pin_network_node *node,
 	int rc;
 
 	(void)snprintf(b->node, sizeof(b->node), "%s", node->name);
-	names_make(&b->names, pin_env_data(b->env), node->name);
+	names_make(&b->names, b->env, node->name);
 	for (i = 0; i < node->nips && i < PIN_POD_IPS_MAX; i++)
 		b->node_ips[b->nnode_ips++] = node->ips[i];
 	rc = wire_can(err);
 	if (rc == PIN_OK)
-		rc = records_read(b, err);
+		rc = records_read(b->env, &b->pods, err);
+	if (rc == PIN_OK)
+		rc = write_id(b, err);
 	if (rc == PIN_OK) {
+		b->removes_policies = node->policy == NULL;
 		wire_sweep(b);
 		rc = cluster_start(b, err);
 	}
@@ -172,7 +158,7 @@ is_used(const struct bridge *b, const struct pin_ip *ip)
 static int
 give(struct bridge *b, uint32_t i, struct pin_ip *out, struct pin_err *err)
 {
-	const struct pin_cidr *c = &b->own[i];
+	const struct pin_cidr *c = &b->own.cidrs[i];
 	uint32_t host_bits = (uint32_t)(8 * ip_len(&c->ip)) - c->bits;
 	uint64_t count = host_bits < 32 ? (uint64_t)1 << host_bits :
 	    UINT32_MAX, tried;
@@ -195,21 +181,22 @@ pod_new(struct bridge *b, const char *uid, struct net_pod **out,
 {
 	struct net_pod *p;
 	uint32_t i;
-	int rc = PIN_OK;
+	int rc;
 
-	if (b->nown == 0)
+	if (b->own.ncidrs == 0 || !pin_view_synced(b->view))
 		return (pin_err_set(err, PIN_EAGAIN, "node %s has no range of "
 		    "addresses for pods yet (spec.podCIDR, which the "
 		    "controller node-ipam gives)", b->node));
+	rc = overlap_check_older(&b->own, b->nodes, err);
 	p = pin_xcalloc(1, sizeof(*p));
 	(void)snprintf(p->uid, sizeof(p->uid), "%s", uid);
-	for (i = 0; i < b->nown && rc == PIN_OK; i++)
+	for (i = 0; i < b->own.ncidrs && rc == PIN_OK; i++)
 		rc = give(b, i, &p->ips[i], err);
 	if (rc != PIN_OK) {
 		net_pod_free(p);
 		return (rc);
 	}
-	p->nips = b->nown;
+	p->nips = b->own.ncidrs;
 	p->next = b->pods;
 	b->pods = p;
 	*out = p;
@@ -233,34 +220,7 @@ forget(struct bridge *b, const char *uid)
 		net_pod_free(p);
 }
 
-/* What is asked for and is not done here is said, once a pod. */
-static void
-warn(struct bridge *b, const struct pin_obj *pod)
-{
-	static const char *const keys[] = {
-		"kubernetes.io/ingress-bandwidth",
-		"kubernetes.io/egress-bandwidth",
-	};
-	size_t i;
-
-	for (i = 0; pod != NULL && i < PIN_LEN(keys); i++)
-		if (pin_obj_get(pod, pin_obj_at(pod, pin_obj_root(pod),
-		    "metadata", "annotations", NULL), keys[i]) != 0)
-			(void)pin_env_event(b->env, pod, "Warning",
-			    "NotEnforced", "annotation %s: the network "
-			    "plugin bridge limits no bandwidth", keys[i]);
-}
-
 /* ---- setup ------------------------------------------------------------ */
-
-static void
-as_the_node(const struct pin_pod_net *pod, struct pin_pod_net_result *res)
-{
-	res->nips = pod->nnode_ips < PIN_POD_IPS_MAX ? pod->nnode_ips :
-	    PIN_POD_IPS_MAX;
-	memcpy(res->ips, pod->node_ips, res->nips * sizeof(res->ips[0]));
-	res->netns[0] = '\0';
-}
 
 /* Where each address leaves by: the bridge's, unless the node's range has
  * changed since, and then the pod keeps what it has. With b->lock. */
@@ -270,11 +230,11 @@ gateways_of(const struct bridge *b, const struct net_pod *p,
 {
 	uint32_t i, k;
 
-	memset(out, 0, BRIDGE_FAMILIES * sizeof(*out));
+	memset(out, 0, NET_FAMILIES * sizeof(*out));
 	for (i = 0; i < p->nips; i++)
-		for (k = 0; k < b->nown; k++)
-			if (cidr_has(&b->own[k], &p->ips[i]))
-				out[i] = cidr_nth(&b->own[k], 1);
+		for (k = 0; k < b->own.ncidrs; k++)
+			if (cidr_has(&b->own.cidrs[k], &p->ips[i]))
+				out[i] = cidr_nth(&b->own.cidrs[k], 1);
 }
 
 /* A copy of what is known of the pod, which is made known if need be; copy.uid
@@ -296,14 +256,15 @@ know(struct bridge *b, const struct pin_pod_net *pod, struct net_pod *copy,
 		p->is_older = 0;
 		rc = ports_read(pod->pod, p, err);
 		if (rc == PIN_OK)
-			rc = record_write(b, p, err);
+			rc = record_write(b->env, p, err);
 		*copy = *p;
 		copy->ports = NULL;
 		gateways_of(b, p, gateways);
 	}
 	(void)pthread_mutex_unlock(&b->lock);
 	if (is_new)
-		warn(b, pod->pod);
+		pod_warn_bandwidth(b->env, pod->pod,
+		    "the network plugin bridge limits no bandwidth");
 	return (rc);
 }
 
@@ -311,27 +272,30 @@ static int
 bridge_setup(void *self, const struct pin_pod_net *pod,
     struct pin_pod_net_result *res, struct pin_err *err)
 {
-	struct pin_ip gateways[BRIDGE_FAMILIES];
+	struct pin_ip gateways[NET_FAMILIES];
 	struct net_pod p = { .nips = 0 };
 	struct bridge *b = self;
 	int rc;
 
 	if (pod->host_network) {
-		as_the_node(pod, res);
+		pod_use_node_network(pod, res);
 		return (PIN_OK);
 	}
 	rc = know(b, pod, &p, gateways, err);
 	if (rc != PIN_OK)
 		return (rc);
 	if (p.uid[0] == '\0') {
-		as_the_node(pod, res);
+		pod_use_node_network(pod, res);
 		return (PIN_OK);
 	}
-	rc = base_make(b, err);
+	/* A pod that runs has its rules already, and is adopted even while nft
+	 * fails; the worker reports that. */
+	if (!pod->is_running)
+		rc = base_make(b, err);
 	if (rc == PIN_OK)
 		rc = wire_make(b, &p, gateways, atomic_load(&b->mtu),
 		    res->netns, err);
-	if (rc == PIN_OK && p.nports > 0)
+	if (rc == PIN_OK && p.nports > 0 && !pod->is_running)
 		rc = rules_apply(b, err);
 	if (rc != PIN_OK)
 		return (rc);
@@ -359,12 +323,13 @@ take_down(struct bridge *b, const char *uid, struct pin_err *err)
 	(void)pthread_mutex_unlock(&b->lock);
 	if (!is_there)
 		return (PIN_OK);
-	rc = had_ports ? rules_apply(b, err) : PIN_OK;
-	if (rc == PIN_OK)
-		rc = wire_remove(b, uid, err);
+	/* If nft fails, the worker retries until the host ports are gone. */
+	if (had_ports && rules_apply(b, NULL) != PIN_OK)
+		worker_wake(b->worker);
+	rc = wire_remove(b, uid, err);
 	if (rc != PIN_OK)
 		return (rc);
-	record_remove(b, uid);
+	record_remove(b->env, uid);
 	forget(b, uid);
 	return (PIN_OK);
 }
@@ -374,17 +339,6 @@ bridge_teardown(void *self, const struct pin_pod_net *pod,
     struct pin_err *err)
 {
 	return (take_down(self, pod->uid, err));
-}
-
-static int
-is_known(const char *uid, const char *const *uids, uint32_t n)
-{
-	uint32_t i;
-
-	for (i = 0; i < n; i++)
-		if (strcmp(uids[i], uid) == 0)
-			return (1);
-	return (0);
 }
 
 static void
@@ -397,8 +351,8 @@ bridge_known(void *self, const char *const *uids, uint32_t n)
 
 	for (;;) {
 		(void)pthread_mutex_lock(&b->lock);
-		for (p = b->pods; p != NULL && (!p->is_older || is_known(
-		    p->uid, uids, n)); p = p->next)
+		for (p = b->pods; p != NULL && (!p->is_older ||
+		    uid_is_listed(p->uid, uids, n)); p = p->next)
 			;
 		if (p != NULL) {
 			p->is_older = 0;

@@ -17,88 +17,46 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#define BRIDGE_FAMILIES		2
-#define BRIDGE_PORTS_MAX	256	/* host ports of one pod */
+#include "plugins/network/common/names.h"
+#include "plugins/network/common/pod.h"
+#include "plugins/network/common/worker.h"
+
 #define BRIDGE_NODES_MAX	5000
-#define BRIDGE_DEVICE_MAX	16	/* with NUL, as the kernel has it */
 
-/* All that this agent makes has its number in the name: two agents on one
- * machine do not touch what is the other's. */
-struct names {
-	char		 id[9];
-	char		 bridge[BRIDGE_DEVICE_MAX], vxlan[BRIDGE_DEVICE_MAX];
-	char		 table[24];	/* of nft, family inet */
-};
-
-struct host_port {
-	char		 protocol[8];	/* "tcp" */
-	struct pin_ip	 at;		/* family 0: every address */
-	uint16_t	 outer, inner;
-};
-
-struct net_pod {
-	struct net_pod	*next;
-	char		 uid[64];
-	uint32_t	 nips, nports;
-	struct pin_ip	 ips[BRIDGE_FAMILIES];
-	struct host_port *ports;
-	uint32_t	 is_older;	/* of an earlier agent, and nobody has
-					 * asked for it since */
-	uint32_t	 pad;
-};
-
-/* Where the pods of another node are. */
+/* Where the pods of a node are. */
 struct net_node {
 	struct net_node	*next;
 	char		 name[256];
+	char		 created[32];	/* RFC 3339 in UTC: sorts as text */
 	uint32_t	 ncidrs, nips;
-	struct pin_cidr	 cidrs[BRIDGE_FAMILIES];
+	struct pin_cidr	 cidrs[NET_FAMILIES];
 	struct pin_ip	 ips[PIN_POD_IPS_MAX];
 };
 
 struct bridge {
 	struct pin_env	*env;
 	struct names	 names;
-	char		*dir;		/* DATA/network: records.c */
 	char		 node[256];
 	uint32_t	 nnode_ips;
 	struct pin_ip	 node_ips[PIN_POD_IPS_MAX];
 	uint16_t	 vxlan_port;
+	struct pin_view	*view;
+	struct worker	*worker;	/* NULL: not started */
 	pthread_mutex_t	 lock;
 	/* With lock. */
 	struct net_pod	*pods;
 	struct net_node	*nodes;		/* the others */
-	uint32_t	 nnodes, nown;
-	struct pin_cidr	 own[BRIDGE_FAMILIES];
-	uint64_t	 last[BRIDGE_FAMILIES];	/* given away last */
-	int		 is_ending, is_new;	/* for the thread */
-	pthread_cond_t	 wake;
+	uint32_t	 nnodes;
+	struct net_node	 own;
+	uint64_t	 last[NET_FAMILIES];	/* given away last */
 	/* With base. */
 	pthread_mutex_t	 base;
 	int		 has_base;
 	_Atomic(uint32_t) mtu;		/* the uplink's; read without base */
 	/* With rules. */
 	pthread_mutex_t	 rules;
-	char		*nft;
-	struct pin_view	*view;
-	pthread_t	 thread;
-	int		 has_thread;
+	int		 removes_policies; /* left by an earlier agent */
 };
-
-/* ---- records.c: what outlives the agent, a file a pod ----------------- */
-
-int	record_write(const struct bridge *, const struct net_pod *,
-	    struct pin_err *);
-void	record_remove(const struct bridge *, const char *uid);
-/* All there are, as older ones. */
-int	records_read(struct bridge *, struct pin_err *);
-void	net_pod_free(struct net_pod *);
-
-/* ---- ports.c ---------------------------------------------------------- */
-
-/* The host ports that a Pod asks for, into p. */
-int	ports_read(const struct pin_obj *pod, struct net_pod *p,
-	    struct pin_err *);
 
 /* ---- rules.c: nft ----------------------------------------------------- */
 
@@ -112,6 +70,16 @@ int	cluster_start(struct bridge *, struct pin_err *);
 void	cluster_stop(struct bridge *);
 /* The node's own devices and rules, unless they are there. */
 int	base_make(struct bridge *, struct pin_err *);
+
+/* ---- overlap.c -------------------------------------------------------- */
+
+int	ranges_overlap(const struct pin_cidr *, const struct pin_cidr *);
+/* PIN_ECONFLICT if a range of the node overlaps one of the other node, or of an
+ * older node in the list. */
+int	overlap_check(const struct net_node *, const struct net_node *other,
+	    struct pin_err *);
+int	overlap_check_older(const struct net_node *,
+	    const struct net_node *list, struct pin_err *);
 
 /* ---- wire_linux.c, ways_linux.c; wire_bsd.c refuses ------------------- */
 
@@ -129,7 +97,7 @@ int	wire_remove(const struct bridge *, const char *uid, struct pin_err *);
 void	wire_sweep(const struct bridge *);
 void	wire_end(const struct bridge *);
 /* Routes to the pods of other nodes, and no others of ours. */
-int	ways_set(const struct bridge *, const struct net_node *,
-	    const struct pin_cidr *own, uint32_t nown, struct pin_err *);
+int	ways_set(const struct bridge *, const struct net_node *others,
+	    const struct net_node *own, struct pin_err *);
 
 #endif

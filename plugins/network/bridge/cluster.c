@@ -7,27 +7,22 @@
  * Contract: bridge.h. */
 #include "bridge.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/net/ip.h"
-
-#define CALM_MS		50	/* news that come together are one */
-#define AGAIN_MS	5000	/* after a failure */
 
 /* ---- what Nodes say --------------------------------------------------- */
 
 static uint32_t
-read_ranges(const struct pin_obj *o, struct pin_cidr out[BRIDGE_FAMILIES])
+read_ranges(const struct pin_obj *o, struct pin_cidr out[NET_FAMILIES])
 {
 	pin_node n = pin_obj_first(o, pin_obj_at(o, pin_obj_root(o), "spec",
 	    "podCIDRs", NULL));
 	uint32_t count = 0;
 
-	for (; n != 0 && count < BRIDGE_FAMILIES; n = pin_obj_next(o, n))
+	for (; n != 0 && count < NET_FAMILIES; n = pin_obj_next(o, n))
 		if (cidr_parse(pin_obj_str(o, n), &out[count]))
 			count++;
 	return (count);
@@ -53,6 +48,8 @@ node_read(struct pin_str name, const struct pin_buf *buf)
 {
 	struct net_node *node;
 	struct pin_obj *o;
+	pin_node metadata;
+	struct pin_str created;
 
 	if (buf == NULL || pin_obj_parse(NULL, (const char *)buf->data,
 	    buf->len, &o, NULL) != PIN_OK)
@@ -60,6 +57,11 @@ node_read(struct pin_str name, const struct pin_buf *buf)
 	node = pin_xcalloc(1, sizeof(*node));
 	(void)snprintf(node->name, sizeof(node->name), PIN_SFMT,
 	    PIN_SARG(name));
+	metadata = pin_obj_get(o, pin_obj_root(o), "metadata");
+	created = member_str(o, metadata, "creationTimestamp");
+	if (created.len > 0)
+		(void)snprintf(node->created, sizeof(node->created), PIN_SFMT,
+		    PIN_SARG(created));
 	node->ncidrs = read_ranges(o, node->cidrs);
 	node->nips = read_addresses(o, node->ips);
 	pin_obj_free(&o);
@@ -72,11 +74,9 @@ on_own_node(struct bridge *b, const struct net_node *node)
 	/* A Node that is away for a moment takes no range from its pods. */
 	if (node == NULL || node->ncidrs == 0)
 		return;
-	if (b->nown != node->ncidrs || memcmp(b->own, node->cidrs,
-	    sizeof(b->own)) != 0)
+	if (memcmp(b->own.cidrs, node->cidrs, sizeof(node->cidrs)) != 0)
 		memset(b->last, 0, sizeof(b->last));
-	b->nown = node->ncidrs;
-	memcpy(b->own, node->cidrs, sizeof(b->own));
+	b->own = *node;
 }
 
 static void
@@ -102,37 +102,37 @@ on_node(void *arg, const struct pin_view_event *ev)
 			node->next = b->nodes;
 			b->nodes = node;
 			b->nnodes++;
-		} else
+		} else if (node != NULL) {
+			pin_env_log(b->env, PIN_LOG_WARN, "more than %d nodes: "
+			    "no route to %s", BRIDGE_NODES_MAX, node->name);
 			free(node);
+		}
 	}
-	b->is_new = 1;
-	(void)pthread_cond_signal(&b->wake);
 	(void)pthread_mutex_unlock(&b->lock);
+	worker_wake(b->worker);
 	free(was);
 }
 
 /* ---- what follows ----------------------------------------------------- */
 
-static uint32_t
-own_ranges(struct bridge *b, struct pin_cidr out[BRIDGE_FAMILIES])
+static struct net_node
+copy_own_node(struct bridge *b)
 {
-	uint32_t n;
+	struct net_node own;
 
 	(void)pthread_mutex_lock(&b->lock);
-	n = b->nown;
-	memcpy(out, b->own, sizeof(b->own));
+	own = b->own;
 	(void)pthread_mutex_unlock(&b->lock);
-	return (n);
+	return (own);
 }
 
 /* With b->base. */
 static int
 furnish(struct bridge *b, struct pin_err *err)
 {
-	struct pin_cidr own[BRIDGE_FAMILIES];
-	uint32_t n = own_ranges(b, own);
+	struct net_node own = copy_own_node(b);
 	uint32_t mtu = 0;
-	int rc = wire_base(b, own, n, &mtu, err);
+	int rc = wire_base(b, own.cidrs, own.ncidrs, &mtu, err);
 
 	if (rc == PIN_OK) {
 		atomic_store(&b->mtu, mtu);
@@ -171,22 +171,27 @@ copy_nodes(struct bridge *b)
 }
 
 static int
-follow(struct bridge *b, struct pin_err *err)
+follow(void *arg, uint32_t *repeat_ms, struct pin_err *err)
 {
-	struct pin_cidr own[BRIDGE_FAMILIES];
-	uint32_t n = own_ranges(b, own);
+	struct bridge *b = arg;
+	struct net_node own = copy_own_node(b);
 	struct net_node *nodes, *next;
 	int rc;
 
-	if (n == 0)
+	(void)repeat_ms;
+	if (own.ncidrs == 0)
 		return (PIN_OK);
+	/* Or the routes to the Nodes not listed so far would be removed. */
+	if (!pin_view_synced(b->view))
+		return (pin_err_set(err, PIN_EAGAIN,
+		    "the API server has not listed the Nodes yet"));
 	(void)pthread_mutex_lock(&b->base);
 	rc = furnish(b, err);
 	(void)pthread_mutex_unlock(&b->base);
 	if (rc != PIN_OK)
 		return (rc);
 	nodes = copy_nodes(b);
-	rc = ways_set(b, nodes, own, n, err);
+	rc = ways_set(b, nodes, &own, err);
 	for (; nodes != NULL; nodes = next) {
 		next = nodes->next;
 		free(nodes);
@@ -194,84 +199,21 @@ follow(struct bridge *b, struct pin_err *err)
 	return (rc);
 }
 
-/* With b->lock; until there is news, or ms have passed (0: only news). */
-static void
-wait_for_news(struct bridge *b, uint64_t ms)
-{
-	struct timespec at;
-
-	(void)clock_gettime(CLOCK_REALTIME, &at);
-	at.tv_sec += (time_t)(ms / 1000);
-	at.tv_nsec += (long)(ms % 1000) * 1000000;
-	if (at.tv_nsec >= 1000000000) {
-		at.tv_sec++;
-		at.tv_nsec -= 1000000000;
-	}
-	while (!b->is_new && !b->is_ending)
-		if (ms == 0)
-			(void)pthread_cond_wait(&b->wake, &b->lock);
-		else if (pthread_cond_timedwait(&b->wake, &b->lock, &at) ==
-		    ETIMEDOUT)
-			return;
-}
-
-static void *
-run(void *arg)
-{
-	const struct timespec calm = { 0, CALM_MS * 1000000L };
-	char said[PIN_ERR_TEXT_MAX] = "";
-	struct pin_err err = PIN_ERR_INIT;
-	struct bridge *b = arg;
-	uint64_t wait_ms = 0;
-
-	for (;;) {
-		(void)pthread_mutex_lock(&b->lock);
-		wait_for_news(b, wait_ms);
-		if (b->is_ending)
-			break;
-		b->is_new = 0;
-		(void)pthread_mutex_unlock(&b->lock);
-		wait_ms = 0;
-		if (follow(b, &err) == PIN_OK) {
-			said[0] = '\0';
-		} else {
-			if (strcmp(said, err.text) != 0)
-				pin_env_log(b->env, PIN_LOG_WARN, "%s",
-				    err.text);
-			memcpy(said, err.text, sizeof(said));
-			wait_ms = AGAIN_MS;
-		}
-		(void)nanosleep(&calm, NULL);
-	}
-	(void)pthread_mutex_unlock(&b->lock);
-	return (NULL);
-}
-
 int
 cluster_start(struct bridge *b, struct pin_err *err)
 {
-	int e, rc = pin_view_open(b->env, "", "nodes", on_node, b, &b->view,
-	    err);
+	int rc;
 
-	if (rc != PIN_OK)
-		return (rc);
-	e = pthread_create(&b->thread, NULL, run, b);
-	if (e != 0)
-		return (pin_err_os(err, PIN_EINTERNAL, e, "thread"));
-	b->has_thread = 1;
-	return (PIN_OK);
+	b->worker = worker_new(b->env, "PodNetworkFailed", follow, b);
+	rc = pin_view_open(b->env, "", "nodes", on_node, b, &b->view, err);
+	return (rc == PIN_OK ? worker_start(b->worker, err) : rc);
 }
 
 void
 cluster_stop(struct bridge *b)
 {
+	worker_stop(b->worker);
 	if (b->view != NULL)
 		pin_view_close(&b->view);
-	if (!b->has_thread)
-		return;
-	(void)pthread_mutex_lock(&b->lock);
-	b->is_ending = 1;
-	(void)pthread_cond_signal(&b->wake);
-	(void)pthread_mutex_unlock(&b->lock);
-	(void)pthread_join(b->thread, NULL);
+	worker_free(&b->worker);
 }

@@ -4,14 +4,13 @@
  * the node lead to pods. One table of nft, said as a whole each time, which
  * the kernel takes over in one step:
  *
- *	guard		no pod reaches what listens on the node's loopback
- *	forward		what goes to or comes from pods passes `policies`,
- *			which is empty here and never flushed: room for others
+ *	guard		no pod reaches the node's loopback, or a vxlan
  *	prerouting	ports of the node, from outside and from pods
  *	output		the same from the node itself
  *	postrouting	whose answers would not come back otherwise
  *	leaving		from pods: what stays in the cluster keeps its address
  *
+ * The plugin policy adds chains of its own to the table.
  * Work pool or the cluster's thread. Contract: bridge.h; nft(8). */
 #include "bridge.h"
 
@@ -19,10 +18,7 @@
 #include <string.h>
 
 #include "core/net/ip.h"
-#include "core/program.h"
-
-#define TEXT_MAX	((size_t)8 << 20)
-#define NFT_MS		20000
+#include "plugins/network/common/nft.h"
 
 static const char frame[] =
 "add table inet T\n"
@@ -39,21 +35,17 @@ static const char frame[] =
 "flush map inet T ports4\nflush map inet T ports6\n"
 "flush map inet T at4\nflush map inet T at6\n"
 "flush set inet T self4\nflush set inet T self6\n"
-"add chain inet T policies\n"
 "add chain inet T ports\n"
 "add chain inet T leaving\n"
 "add chain inet T guard { type filter hook prerouting priority -300; }\n"
-"add chain inet T forward { type filter hook forward priority 0; }\n"
 "add chain inet T prerouting { type nat hook prerouting priority -100; }\n"
 "add chain inet T output { type nat hook output priority -100; }\n"
 "add chain inet T postrouting { type nat hook postrouting priority 100; }\n"
 "flush chain inet T leaving\n"
 "flush chain inet T ports\nflush chain inet T guard\n"
-"flush chain inet T forward\nflush chain inet T prerouting\n"
+"flush chain inet T prerouting\n"
 "flush chain inet T output\nflush chain inet T postrouting\n"
 "add rule inet T guard iifname B ip daddr 127.0.0.0/8 drop\n"
-"add rule inet T forward iifname B jump policies\n"
-"add rule inet T forward iifname != B oifname B jump policies\n"
 "add rule inet T ports dnat ip to "
     "ip daddr . meta l4proto . th dport map @at4\n"
 "add rule inet T ports dnat ip6 to "
@@ -157,9 +149,9 @@ put_inside(const struct bridge *b, uint16_t family, struct pin_out *o)
 	char text[IP_TEXT_MAX];
 	uint32_t i;
 
-	for (i = 0; i < b->nown; i++)
-		if (b->own[i].ip.family == family)
-			pin_out_printf(o, "%s, ", cidr_print(&b->own[i],
+	for (i = 0; i < b->own.ncidrs; i++)
+		if (b->own.cidrs[i].ip.family == family)
+			pin_out_printf(o, "%s, ", cidr_print(&b->own.cidrs[i],
 			    text));
 	for (node = b->nodes; node != NULL; node = node->next) {
 		for (i = 0; i < node->ncidrs; i++)
@@ -183,38 +175,22 @@ put_all(const struct bridge *b, struct pin_out *o)
 	uint32_t i;
 
 	put_frame(&b->names, o);
-	for (i = 0; i < b->nown; i++) {
-		ip = b->own[i].ip.family == 6 ? "ip6" : "ip";
+	/* A node would unwrap such a packet and believe its inner source. */
+	pin_out_printf(o, "add rule inet %s guard iifname %s udp dport %u "
+	    "drop\n", table, b->names.bridge, b->vxlan_port);
+	for (i = 0; i < b->own.ncidrs; i++) {
+		ip = b->own.cidrs[i].ip.family == 6 ? "ip6" : "ip";
 		pin_out_printf(o, "add rule inet %s postrouting %s saddr %s "
-		    "jump leaving\n", table, ip, cidr_print(&b->own[i],
+		    "jump leaving\n", table, ip, cidr_print(&b->own.cidrs[i],
 		    text));
 		pin_out_printf(o, "add rule inet %s leaving %s daddr { ",
 		    table, ip);
-		put_inside(b, b->own[i].ip.family, o);
+		put_inside(b, b->own.cidrs[i].ip.family, o);
 		pin_out_cstr(o, "} return\n");
 	}
 	pin_out_printf(o, "add rule inet %s leaving masquerade\n", table);
 	for (p = b->pods; p != NULL; p = p->next)
 		put_pod(b, p, o);
-}
-
-static int
-run(struct bridge *b, struct pin_out *text, struct pin_err *err)
-{
-	const char *argv[] = { NULL, "-f", "-", NULL };
-	struct program nft = { .argv = argv, .input = text->p,
-	    .input_len = text->len, .timeout_ms = NFT_MS };
-
-	if (text->failed != PIN_OK)
-		return (pin_err_set(err, text->failed, "the rules are too "
-		    "long"));
-	if (b->nft == NULL)
-		b->nft = program_find("nft");
-	if (b->nft == NULL)
-		return (pin_err_set(err, PIN_EUNAVAIL, "the network plugin "
-		    "bridge needs the program nft (package nftables)"));
-	argv[0] = b->nft;
-	return (program_run(&nft, err));
 }
 
 int
@@ -223,12 +199,16 @@ rules_apply(struct bridge *b, struct pin_err *err)
 	struct pin_out text;
 	int rc;
 
-	pin_out_init(&text, NULL, TEXT_MAX);
+	pin_out_init(&text, NULL, NFT_TEXT_MAX);
 	(void)pthread_mutex_lock(&b->rules);
 	(void)pthread_mutex_lock(&b->lock);
 	put_all(b, &text);
 	(void)pthread_mutex_unlock(&b->lock);
-	rc = run(b, &text, err);
+	if (b->removes_policies)
+		nft_remove_policy_chains(&b->names, &text);
+	rc = nft_run(&text, err);
+	if (rc == PIN_OK)
+		b->removes_policies = 0;
 	(void)pthread_mutex_unlock(&b->rules);
 	pin_out_fini(&text);
 	return (rc);
@@ -239,12 +219,12 @@ rules_remove(struct bridge *b)
 {
 	struct pin_out text;
 
-	pin_out_init(&text, NULL, TEXT_MAX);
+	pin_out_init(&text, NULL, NFT_TEXT_MAX);
 	/* Deleting what is not there would be an error. */
 	pin_out_printf(&text, "add table inet %s\ndelete table inet %s\n",
 	    b->names.table, b->names.table);
 	(void)pthread_mutex_lock(&b->rules);
-	(void)run(b, &text, NULL);
+	(void)nft_run(&text, NULL);
 	(void)pthread_mutex_unlock(&b->rules);
 	pin_out_fini(&text);
 }

@@ -29,8 +29,7 @@
 struct ways {
 	const struct bridge *b;
 	struct nl	*nl;
-	const struct pin_cidr *own;
-	uint32_t	 nown;
+	const struct net_node *own, *others;
 	uint32_t	 metric;	/* of this agent's routes */
 	struct link	 vxlan;		/* index 0: not needed so far */
 	struct route	*set;		/* as it has to be */
@@ -87,9 +86,9 @@ own_address(const struct ways *w, uint16_t family)
 	struct pin_ip none = { 0 };
 	uint32_t i;
 
-	for (i = 0; i < w->nown; i++)
-		if (w->own[i].ip.family == family)
-			return (cidr_nth(&w->own[i], 1));
+	for (i = 0; i < w->own->ncidrs; i++)
+		if (w->own->cidrs[i].ip.family == family)
+			return (cidr_nth(&w->own->cidrs[i], 1));
 	return (none);
 }
 
@@ -146,8 +145,13 @@ way_to(struct ways *w, const struct net_node *node, const struct pin_cidr *c,
 {
 	struct route r = { .to = *c, .metric = w->metric,
 	    .protocol = PROTOCOL };
-	int place = place_of(w, node, c->ip.family, &r), rc = PIN_OK;
+	int place = place_of(w, node, c->ip.family, &r);
+	int rc = overlap_check(node, w->own, err);
 
+	if (rc == PIN_OK)
+		rc = overlap_check_older(node, w->others, err);
+	if (rc != PIN_OK)
+		return (rc);
 	if (place == HERE || node->nips == 0)	/* another agent of this */
 		return (PIN_OK);		/* machine; or not said yet */
 	if (place == NOWHERE)
@@ -208,9 +212,9 @@ remove_others(struct ways *w, struct pin_err *err)
 
 int
 ways_set(const struct bridge *b, const struct net_node *nodes,
-    const struct pin_cidr *own, uint32_t nown, struct pin_err *err)
+    const struct net_node *own, struct pin_err *err)
 {
-	struct ways w = { .b = b, .own = own, .nown = nown };
+	struct ways w = { .b = b, .own = own, .others = nodes };
 	unsigned int number = 0;
 	uint32_t i;
 	int rc = nl_open(NETLINK_ROUTE, -1, &w.nl, err), one;

@@ -59,11 +59,10 @@ wire_end(const struct bridge *b)
 
 int
 ways_set(const struct bridge *b, const struct net_node *nodes,
-    const struct pin_cidr *own, uint32_t nown, struct pin_err *err)
+    const struct net_node *own, struct pin_err *err)
 {
 	(void)b;
 	(void)nodes;
 	(void)own;
-	(void)nown;
 	return (wire_can(err));
 }

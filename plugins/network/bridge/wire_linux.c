@@ -254,6 +254,45 @@ ports_set(struct nl *nl, uint32_t bridge, struct pin_err *err)
 	return (rc);
 }
 
+struct conflict {
+	const struct pin_cidr *range;
+	uint32_t	 bridge;	/* its own addresses are no conflict */
+	struct pin_cidr	 found;		/* family 0: none */
+};
+
+static void
+see_conflict(void *arg, uint32_t index, const struct pin_cidr *address)
+{
+	struct conflict *c = arg;
+
+	if (index != c->bridge && ranges_overlap(c->range, address) &&
+	    !cidr_has(c->range, &c->found.ip))
+		c->found = *address;
+}
+
+/* A range that contains an address of the machine would cut it off from that
+ * network. One that is merely a part of a wider network hides only that part,
+ * and gets a warning. */
+static int
+check_range_unused(const struct bridge *b, struct nl *nl, uint32_t bridge,
+    const struct pin_cidr *range, struct pin_err *err)
+{
+	struct conflict c = { .range = range, .bridge = bridge };
+	char ours[IP_TEXT_MAX], theirs[IP_TEXT_MAX];
+	int rc = address_each(nl, see_conflict, &c, err);
+
+	if (rc != PIN_OK || c.found.ip.family == 0)
+		return (rc);
+	rc = pin_err_set(err, PIN_ECONFLICT, "podCIDR %s of node %s overlaps "
+	    "the network of its address %s; choose another cluster-cidr",
+	    cidr_print(range, ours), b->node, cidr_print(&c.found, theirs));
+	if (cidr_has(range, &c.found.ip))
+		return (rc);
+	(void)pin_env_event(b->env, NULL, "Warning", "PodCIDROverlaps", "%s",
+	    err->text);
+	return (PIN_OK);
+}
+
 int
 wire_base(const struct bridge *b, const struct pin_cidr *own, uint32_t nown,
     uint32_t *mtu, struct pin_err *err)
@@ -272,6 +311,8 @@ wire_base(const struct bridge *b, const struct pin_cidr *own, uint32_t nown,
 	rc = nl_run(nl, NULL, NULL, err);
 	if (rc == PIN_OK)
 		rc = link_get(nl, b->names.bridge, &br, err);
+	for (i = 0; i < nown && rc == PIN_OK; i++)
+		rc = check_range_unused(b, nl, br.index, &own[i], err);
 	if (rc == PIN_OK)
 		rc = settings(b, nl, own, nown, err);
 	if (rc == PIN_OK) {

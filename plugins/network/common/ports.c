@@ -2,8 +2,8 @@
  *
  * ports.c -- ports of the node that lead to a pod, as its containers ask for
  * them: hostPort, hostIP, protocol.
- * Work pool. Contract: bridge.h. */
-#include "bridge.h"
+ * Work pool. Contract: pod.h. */
+#include "pod.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,7 +40,7 @@ address_read(struct pin_str text, const struct net_pod *p,
 		    " is no address", PIN_SARG(text)));
 	if (is_any(at))
 		memset(at, 0, sizeof(*at));
-	else if (!has_family(p, at->family))
+	else if (p->nips > 0 && !has_family(p, at->family))
 		return (pin_err_set(err, PIN_EINVALID, "hostIP " PIN_SFMT
 		    ": the pod has no address of IPv%d", PIN_SARG(text),
 		    at->family));
@@ -51,8 +51,6 @@ static int
 port_read(const struct pin_obj *o, pin_node n, struct net_pod *p,
     struct pin_err *err)
 {
-	struct pin_str protocol = pin_obj_str(o, pin_obj_get(o, n,
-	    "protocol"));
 	int64_t outer = 0, inner = 0;
 	struct host_port *port;
 
@@ -61,9 +59,9 @@ port_read(const struct pin_obj *o, pin_node n, struct net_pod *p,
 	if (outer <= 0 || outer > UINT16_MAX || inner <= 0 || inner >
 	    UINT16_MAX)
 		return (PIN_OK);
-	if (p->nports == BRIDGE_PORTS_MAX)
+	if (p->nports == NET_PORTS_MAX)
 		return (pin_err_set(err, PIN_EINVALID, "more than %d host "
-		    "ports", BRIDGE_PORTS_MAX));
+		    "ports", NET_PORTS_MAX));
 	p->ports = pin_xrealloc(p->ports, (p->nports + 1) *
 	    sizeof(*p->ports));
 	port = &p->ports[p->nports++];
@@ -71,8 +69,7 @@ port_read(const struct pin_obj *o, pin_node n, struct net_pod *p,
 	port->outer = (uint16_t)outer;
 	port->inner = (uint16_t)inner;
 	(void)snprintf(port->protocol, sizeof(port->protocol), "%s",
-	    pin_str_is(protocol, "UDP") ? "udp" : pin_str_is(protocol,
-	    "SCTP") ? "sctp" : "tcp");
+	    port_protocol(o, n));
 	return (address_read(pin_obj_str(o, pin_obj_get(o, n, "hostIP")), p,
 	    &port->at, err));
 }

@@ -5,8 +5,8 @@
  * Written before anything is made, removed after everything is gone: whatever
  * a killed agent leaves has its file. Not synced: what it tells of does not
  * outlive the machine either.
- * Work pool. Contract: bridge.h. */
-#include "bridge.h"
+ * Work pool. Contract: pod.h. */
+#include "pod.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "core/net/ip.h"
+#include "names.h"
 
 #define RECORD_MAX	((size_t)64 << 10)
 #define NEW		".new"		/* names that begin so are no pods */
@@ -27,20 +28,20 @@ net_pod_free(struct net_pod *p)
 }
 
 static char *
-path_of(const struct bridge *b, const char *prefix, const char *uid)
+path_of(struct pin_env *env, const char *prefix, const char *uid)
 {
-	size_t size = strlen(b->dir) + strlen(prefix) + strlen(uid) + 2;
-	char *path = pin_xmalloc(size);
+	char name[sizeof(NEW) + NET_UID_MAX];
 
-	(void)snprintf(path, size, "%s/%s%s", b->dir, prefix, uid);
-	return (path);
+	(void)snprintf(name, sizeof(name), "%s%s", prefix, uid);
+	return (data_path(env, NET_RECORDS, name));
 }
 
 int
-record_write(const struct bridge *b, const struct net_pod *p,
+record_write(struct pin_env *env, const struct net_pod *p,
     struct pin_err *err)
 {
-	char *path = path_of(b, "", p->uid), *tmp = path_of(b, NEW, p->uid);
+	char *path = path_of(env, "", p->uid);
+	char *tmp = path_of(env, NEW, p->uid);
 	char text[IP_TEXT_MAX];
 	int rc = PIN_OK, is_bad;
 	FILE *f = fopen(tmp, "we");
@@ -65,9 +66,9 @@ record_write(const struct bridge *b, const struct net_pod *p,
 }
 
 void
-record_remove(const struct bridge *b, const char *uid)
+record_remove(struct pin_env *env, const char *uid)
 {
-	char *path = path_of(b, "", uid);
+	char *path = path_of(env, "", uid);
 
 	(void)unlink(path);
 	free(path);
@@ -82,14 +83,14 @@ take_line(struct net_pod *p, const char *line)
 	unsigned int outer, inner;
 
 	if (sscanf(line, "ip %63s", address) == 1) {
-		if (p->nips < BRIDGE_FAMILIES && ip_parse(pin_str(address),
+		if (p->nips < NET_FAMILIES && ip_parse(pin_str(address),
 		    &p->ips[p->nips]))
 			p->nips++;
 		return;
 	}
 	if (sscanf(line, "port %7s %63s %u %u", port.protocol, address,
 	    &outer, &inner) != 4 || outer > UINT16_MAX || inner > UINT16_MAX ||
-	    p->nports == BRIDGE_PORTS_MAX)
+	    p->nports == NET_PORTS_MAX)
 		return;
 	(void)ip_parse(pin_str(address), &port.at);
 	port.outer = (uint16_t)outer;
@@ -99,18 +100,23 @@ take_line(struct net_pod *p, const char *line)
 	p->ports[p->nports++] = port;
 }
 
+struct reader {
+	struct pin_env	*env;
+	struct net_pod	**list;
+};
+
 static int
 read_one(void *arg, const char *name)
 {
-	struct bridge *b = arg;
+	struct reader *r = arg;
 	struct net_pod *p;
 	char *path, *text, *line, *rest;
 	size_t len;
 
 	if (name[0] == '.' || strlen(name) >= sizeof(p->uid))
 		return (0);
-	path = path_of(b, "", name);
-	if (pin_path_slurp(pin_env_host(b->env), path, RECORD_MAX, &text,
+	path = path_of(r->env, "", name);
+	if (pin_path_slurp(pin_env_host(r->env), path, RECORD_MAX, &text,
 	    &len, NULL) == PIN_OK) {
 		p = pin_xcalloc(1, sizeof(*p));
 		(void)snprintf(p->uid, sizeof(p->uid), "%s", name);
@@ -118,8 +124,8 @@ read_one(void *arg, const char *name)
 		for (line = strtok_r(text, "\n", &rest); line != NULL;
 		    line = strtok_r(NULL, "\n", &rest))
 			take_line(p, line);
-		p->next = b->pods;
-		b->pods = p;
+		p->next = *r->list;
+		*r->list = p;
 		free(text);
 	}
 	free(path);
@@ -127,20 +133,15 @@ read_one(void *arg, const char *name)
 }
 
 int
-records_read(struct bridge *b, struct pin_err *err)
+records_read(struct pin_env *env, struct net_pod **list, struct pin_err *err)
 {
-	struct pin_host *host = pin_env_host(b->env);
-	int rc = pin_path_mkdir(host, b->dir, err);
-	char *path;
+	struct pin_host *host = pin_env_host(env);
+	struct reader reader = { .env = env, .list = list };
+	char *dir = path_join(pin_env_data(env), NET_RECORDS);
+	int rc = pin_path_mkdir(host, dir, err);
 
 	if (rc == PIN_OK)
-		rc = pin_path_list(host, b->dir, read_one, b, err);
-	if (rc != PIN_OK)
-		return (rc);
-	/* For scripts/down.sh, which removes what has this number. */
-	path = path_of(b, ".id", "");
-	rc = pin_path_replace(host, path, b->names.id, strlen(b->names.id), 0,
-	    err);
-	free(path);
+		rc = pin_path_list(host, dir, read_one, &reader, err);
+	free(dir);
 	return (rc);
 }
