@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause
  *
  * network.c -- the contract of the kind `network` (podnetkit.h) against the
- * plugins of it that make nothing; network_bridge_linux.c has the other.
+ * plugins of it that make nothing; network_linux.c has the others.
  * Contract: pintle/network.h. */
 #include <pintle/network.h>
 

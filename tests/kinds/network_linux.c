@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause
  *
- * network_bridge_linux.c -- the network plugin bridge: the contract of its
- * kind, and what only it does: ranges of its Node, networks that outlive the
- * agent, and those that nobody asks for any more. In namespaces of its own.
- * Contract: pintle/network.h, docs/network.md. */
+ * network_linux.c -- the network plugins bridge and cni: the contract of their
+ * kind, the ranges of their Node, networks that outlive the agent, and those
+ * that nobody asks for any more. In namespaces of its own.
+ * Contract: pintle/network.h, docs/network.md, docs/cni.md. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
 #endif
@@ -19,11 +19,14 @@
 
 #include "core/host/real.h"
 #include "core/loader/loader_int.h"
+#include "core/net/netns.h"
 #include "core/program.h"
 #include "podnetkit.h"
 #include "tap.h"
 
 static const char *node_json;		/* NULL: not told yet */
+static const char *plugin_name = "bridge";
+static char plugin_options[256];
 static struct pin_err err;
 
 /* ---- a cluster of one Node -------------------------------------------- */
@@ -86,16 +89,16 @@ agent_open(struct agent *a, const char *data)
 	struct pin_report rep = { 0 };
 	char file[1024];
 
-	(void)snprintf(file, sizeof(file), "%s/plugins/network/bridge.so",
-	    tap_build());
+	(void)snprintf(file, sizeof(file), "%s/plugins/network/%s.so",
+	    tap_build(), plugin_name);
 	if (pin_module_open(pin_host_real(), NULL, file, PIN_KIND_NETWORK,
-	    "bridge", &a->module, &err) != PIN_OK)
+	    plugin_name, &a->module, &err) != PIN_OK)
 		BAIL("%s", err.text);
 	a->plugin = pin_module_plugin(a->module);
 	a->ops = a->plugin->ops;
-	a->env = pin__env_new(pin_host_real(), "network", "bridge", data,
+	a->env = pin__env_new(pin_host_real(), "network", plugin_name, data,
 	    &lent);
-	a->conf = pin_conf_parse("", a->plugin->options, &rep);
+	a->conf = pin_conf_parse(plugin_options, a->plugin->options, &rep);
 	if (a->plugin->open(a->env, a->conf, &a->self, &err) != PIN_OK ||
 	    a->ops->start(a->self, &node, &err) != PIN_OK)
 		BAIL("%s", err.text);
@@ -164,7 +167,7 @@ test_restart(const char *data)
 
 	node_json = "{\"spec\":{\"podCIDRs\":[\"10.9.0.0/24\","
 	    "\"fd00:9::/64\"]}}";
-	CASE("both families, a network for each pod") {
+	CASE("%s: both families, a network for each pod", plugin_name) {
 		agent_open(&a, data);
 		CHECK_INT(setup(&a, "u1", &one), PIN_OK);
 		CHECK_INT(setup(&a, "u2", &two), PIN_OK);
@@ -174,7 +177,8 @@ test_restart(const char *data)
 		CHECK(memcmp(one.ips, two.ips, sizeof(one.ips)) != 0);
 		agent_close(&a);
 	}
-	CASE("the next agent gives the same; what nobody knows goes") {
+	CASE("%s: the next agent gives the same; what nobody knows goes",
+	    plugin_name) {
 		agent_open(&a, data);
 		a.ops->known(a.self, known, 1);
 		CHECK(access(one.netns, F_OK) == 0);
@@ -187,8 +191,52 @@ test_restart(const char *data)
 		    PIN_OK);
 		CHECK(access(one.netns, F_OK) != 0);
 	}
-	podnet_contract(a.ops, a.self, "bridge");
+	podnet_contract(a.ops, a.self, plugin_name);
 	agent_close(&a);
+}
+
+/* A configuration of a single plugin, as an editor on Windows saves it. */
+static void
+use_cni(const char *data, const char *version)
+{
+	char path[256];
+	FILE *file;
+
+	plugin_name = "cni";
+	(void)snprintf(plugin_options, sizeof(plugin_options),
+	    "s conf-dir %zu %s\ns path 12 /usr/lib/cni\nn timeout 5 60000\n",
+	    strlen(data), data);
+	(void)snprintf(path, sizeof(path), "%s/pods.conf", data);
+	file = fopen(path, "w");
+	if (file == NULL)
+		BAIL("%s: %s", path, strerror(errno));
+	(void)fprintf(file, "\xef\xbb\xbf{\"cniVersion\":\"%s\",\r\n"
+	    "\"name\":\"pods\",\"type\":\"host-local\",\"ipam\":{"
+	    "\"dataDir\":\"%s\",\"ranges\":[[{\"subnet\":\"10.8.0.0/24\"}],"
+	    "[{\"subnet\":\"fd00:8::/64\"}]]}}\r\n", version, data);
+	(void)fclose(file);
+}
+
+static void
+test_cni(const char *data)
+{
+	struct pin_pod_net_result r;
+	struct agent a = { 0 };
+
+	use_cni(data, "0.2.0");		/* its results have another form */
+	test_restart(data);
+	use_cni(data, "1.0.0");
+	test_restart(data);
+	/* host-local refuses a second ADD unless there was a DEL. */
+	CASE("cni: after a reboot the old attachment is undone first") {
+		agent_open(&a, data);
+		CHECK_INT(setup(&a, "u1", &r), PIN_OK);
+		CHECK_INT(netns_remove(r.netns, &err), PIN_OK);
+		CHECK_INT(setup(&a, "u1", &r), PIN_OK);
+		CHECK(access(r.netns, F_OK) == 0);
+		CHECK_INT(netns_remove(r.netns, &err), PIN_OK);
+		agent_close(&a);
+	}
 }
 
 int
@@ -208,6 +256,10 @@ main(void)
 		BAIL("%s", strerror(errno));
 	test_ranges(data);
 	test_restart(data);
+	if (access("/usr/lib/cni/host-local", X_OK) == 0)
+		test_cni(data);
+	else
+		SKIP("cni", "no CNI plugins here");
 	(void)umount2(data, MNT_DETACH);
 	(void)rmdir(data);
 	return (tap_done());
