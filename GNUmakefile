@@ -297,6 +297,10 @@ PIN_PLUGIN_DIR := $(LIBDIR)/pintle/plugins
 endef
 
 D := $(DESTDIR)
+# A new configuration gets the network bridge if root installs it on the machine
+# where it will run, and that has nft.
+install: NETWORK ?= $(shell [ -z '$(D)' ] && [ "$$(id -u)" = 0 ] && \
+	command -v nft > /dev/null && echo bridge)
 install: all
 	mkdir -p $(D)$(BINDIR) $(D)$(LIBDIR)/pintle/plugins \
 	    $(D)$(INCDIR)/pintle $(D)$(ETCDIR)
@@ -308,6 +312,9 @@ install: all
 	for p in $(filter-out tests/%,$(PIN_STEMS)); do \
 	    mkdir -p $(D)$(LIBDIR)/pintle/$${p%/*} && install -m 644 \
 	    $(B)/$$p.so $(D)$(LIBDIR)/pintle/$$p.so || exit 1; done
+	[ -e $(D)$(ETCDIR)/pintle.conf ] || [ "$(NETWORK)" != bridge ] || \
+	    sed -f scripts/bridge.sed conf/pintle.conf \
+	    > $(D)$(ETCDIR)/pintle.conf
 	for f in $(wildcard conf/*); do [ -e $(D)$(ETCDIR)/$${f#conf/} ] || \
 	    cp -R $$f $(D)$(ETCDIR)/ || exit 1; done
 	$(file >$(B)/plugin.mk,$(INSTALLED))

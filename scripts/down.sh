@@ -95,6 +95,14 @@ for dir in "$data"/network "$data"/node?/network; do
 	nft delete table inet "pintle-pods-$id"
 	rm -rf "$dir"
 done 2> /dev/null
+# The rules of the proxy nftables. They also guard the loopback addresses while
+# route_localnet is on, so that goes back to what up.sh found.
+if [ "$(id -u)" = 0 ] && [ -s "$data/up.localnet" ]; then
+	cat "$data/up.localnet" > /proc/sys/net/ipv4/conf/all/route_localnet
+	[ ! -s "$data/proxy.table" ] ||
+	    nft delete table inet "$(cat "$data/proxy.table")" 2> /dev/null
+	rm -f "$data/up.localnet" "$data/proxy.table"
+fi
 [ ! -d "$data/node2" ] || [ "$(id -u)" != 0 ] ||
     sh scripts/nodes.sh down "$data"
 echo "no container of $data runs"

@@ -101,16 +101,15 @@ if [ "$nodes" -gt 1 ] && [ "$given $network" != 'no bridge' ]; then
 fi
 if [ $given = no ] &&
     [ "$runtime $cluster_ips $network" != 'process yes host' ]; then
-	edits=
-	[ "$network" = host ] ||
-	    edits='s/^network = .*/network = { plugin = "bridge"; };/;'
+	edits='' network_edits=/dev/null
+	[ "$network" = host ] || network_edits=scripts/bridge.sed
 	[ "$runtime" = process ] ||
-	    edits="$edits"'s/{ plugin = "process"; },/{ plugin = "oci"; },/'
+	    edits='s/{ plugin = "process"; },/{ plugin = "oci"; },/'
 	[ "$cluster_ips" = yes ] ||
 	    edits="$edits;s/cluster-ips = true/cluster-ips = false/"
 	{
 		echo "# Made by up.sh from conf/pintle.conf at every start."
-		sed "$edits" conf/pintle.conf
+		sed -f $network_edits conf/pintle.conf | sed "$edits"
 	} > "$data/up.conf"
 	[ "$runtime" = process ] ||
 	    grep -q '{ plugin = "oci"; },' "$data/up.conf" || {
@@ -200,6 +199,9 @@ more_nodes() {
 }
 pid=
 trap stop INT TERM HUP		# before there is what it stops
+# The proxy nftables switches this on; down.sh sets it back.
+[ "$network" = host ] || [ -e "$data/up.localnet" ] ||
+    cat /proc/sys/net/ipv4/conf/all/route_localnet > "$data/up.localnet"
 # Before it looks which addresses it has.
 [ "$nodes" = 1 ] || sh scripts/nodes.sh up "$data" "$nodes" || exit 1
 build/pintle up --data "$data" --listen "$listen" "$@" > "$log" 2>&1 &

@@ -25,6 +25,13 @@ ok 'and where it was moved to' "$W/moved/bin/pintle" --version
 like 'with the plugins beside it' "$("$W/moved/bin/pintle" plugin list)" \
     '*userspace*'
 mv "$W/moved" "$P"
+ok 'installed again, asking for bridge' make B="$b" install DESTDIR="$D" \
+    NETWORK=bridge
+ok 'an existing configuration stays' cmp conf/pintle.conf \
+    "$P/etc/pintle/pintle.conf"
+make B="$b" install DESTDIR="$W/new" NETWORK=bridge > "$W/out" 2>&1
+ok 'a new one gets it' grep '^network = .*"bridge"' \
+    "$W/new/usr/local/etc/pintle/pintle.conf"
 like 'with PREFIX=/usr the configuration is in /etc' \
     "$(make -n B="$b" install PREFIX=/usr DESTDIR=/dest 2> /dev/null)" \
     '*mkdir -p*/dest/etc/pintle*'

@@ -47,6 +47,8 @@ reached() { # POD: how many it reaches
 for pod in $(k get pods -o 'jsonpath={.items[*].metadata.name}'); do
 	wait_for 10 gives 6 reached "$pod"
 done
+policy deny 'podSelector: {}' | apply_input
+is 'every node enforces a NetworkPolicy' "$(grep Warning "$W/apply")" ''
 
 kill "$UP"
 wait_for 20 e_ended "$UP"
@@ -56,5 +58,7 @@ like 'is refused, with what to do' "$(out)" '*first sh scripts/down.sh*'
 ok 'down' sh scripts/down.sh "$W/a"
 is 'no network namespace is left' "$(ls /run/netns)" world
 wait_for 5 gives "$before" devices
-is 'no rule' "$(nft list tables | grep pods)" ''
+is 'no rule' "$(nft list tables | grep pintle)" ''
+is 'loopback addresses are no longer routed' \
+    "$(cat /proc/sys/net/ipv4/conf/all/route_localnet)" 0
 done_testing

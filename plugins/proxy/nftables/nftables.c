@@ -4,6 +4,9 @@
  * rules that it writes with nft(8). What it wrote stays when it is closed, so
  * that Services work on while the node agent is away; the next one takes over.
  * Thread: the proxy loop; `serves` any. Contract: pintle/proxy.h. */
+#include <limits.h>
+#include <stdio.h>
+
 #include "../common/virtual.h"
 #include "nftables.h"
 
@@ -44,6 +47,18 @@ nft_open(struct pin_env *env, const struct pin_conf *conf, void **self,
 	return (rc);
 }
 
+/* For scripts/down.sh, which removes the table. */
+static void
+record_table_name(const struct nftables *nft)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/proxy.table",
+	    pin_env_data(nft->env));
+	(void)pin_path_replace(pin_env_host(nft->env), path, nft->table,
+	    strlen(nft->table), 0, NULL);
+}
+
 static int
 nft_apply(void *self, const struct pin_proxy_state *st, struct pin_err *err)
 {
@@ -51,6 +66,8 @@ nft_apply(void *self, const struct pin_proxy_state *st, struct pin_err *err)
 	struct services *services;
 
 	PIN_VALID(nft, NFT_MAGIC);
+	if (nft->now == NULL)
+		record_table_name(nft);
 	services = host_services(nft->env, st, nft->said);
 	return (nft_table_apply(nft, services, st, err));
 }
