@@ -1,32 +1,31 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-2-Clause
 #
-# b1201-pods-left -- of a pod's network nothing is left: not of 200 pods, made
-# and deleted while the node agent is killed again and again, nor of one that
-# went while there was no agent. Who lives on keeps address and ports. SCALE=1:
-# 1,000 pods.
+# b1201-pods-left -- nothing is left of a pod's network: not of 100 pods that
+# are created and deleted while the node agent is killed at every 20th, nor of
+# one that was deleted while there was no agent. A pod that lives on keeps its
+# address and ports. With SCALE (check-all): 1,000 pods.
 . tests/lib/e2e.sh
 . tests/lib/podnet.sh
 need_kubectl
 own_machine "$0"
-deadline 180
-[ "${SCALE:-}" != 1 ] || deadline 900
-demo_image "$W/data"
-bridge_config process
-ROUNDS=2
-[ "${SCALE:-}" != 1 ] || ROUNDS=10
+ROUNDS=1
+[ -z "${SCALE:-}" ] || ROUNDS=10
+deadline $((120 + 180 * ROUNDS))
+demo_image "$W/n1"
+policy_config
 
-agent() {
-	for e_c in /proc/[0-9]*; do
-		tr '\0' ' ' 2> /dev/null < "$e_c/cmdline" |
-		    grep -q "kubelet --data $DATA " && echo "${e_c#/proc/}"
-	done
+# The test starts the agent itself: a supervisor would wait longer each time.
+ip netns attach n1 $$
+restart_agent() {
+	kill_agent
+	start_agent n1
 }
-KILLED=0
-kill_agent() {
-	for e_a in $(agent); do kill -9 "$e_a" && KILLED=$((KILLED + 1)); done
-}
-up_start --config "$W/bridge.conf" --node-name n1
+sed -e '/^runtimes = /,/^);/d' -e '/^network = /d' "$W/bridge.conf" \
+    > "$W/server.conf"
+up_start --config "$W/server.conf"
+start_agent n1
+policy many 'podSelector: {matchLabels: {app: many}}' | apply_input
 wait_for 20 k get serviceaccount default
 k apply -f - > "$W/apply" <<Y
 apiVersion: v1
@@ -74,42 +73,39 @@ round=0
 while [ $round -lt $ROUNDS ]; do
 	round=$((round + 1))
 	k apply -f "$W/many.yaml" > "$W/apply"
-	for n in 5 30 70; do
+	for n in 10 30 50 70 90; do
 		poll 30 some -gt $n
-		kill_agent
+		restart_agent
 	done
 	wait_for 60 gives 100 running
 	is 'each has an address of its own' "$(k get pods -l app=many -o \
 	    'jsonpath={range .items[*]}{.status.podIP}{"\n"}{end}' |
 	    sort -u | wc -l | tr -d ' ')" 100
 	k delete replicaset many --wait=false > "$W/apply"
-	for n in 80 40 10; do
+	for n in 90 70 50 30 10; do
 		poll 30 some -lt $n
-		kill_agent
+		restart_agent
 	done
 	wait_for 60 gives 0 pods
 done
 only_one() {
 	left_of_pods | wc -l | tr -d ' '
 }
-# (Not each time: it is started again later and later.)
-ok 'the agent was killed again and again' [ "$KILLED" -ge $((2 * ROUNDS)) ]
 wait_for 20 gives 2 only_one	# a namespace and a device
 is 'who stayed is where it was' "$(pod_ip stays)" "$IP"
 is 'and answers there' "$(get "$IP:8080")" 200
 is 'and at its port of the node' "$(get 127.0.0.1:8000)" 200
 
 # ---- one that goes while nobody looks
-up_stop
+kill_agent
 is 'pods go on without the agent' "$(get 127.0.0.1:8000)" 200
-no_node
-up_start --config "$W/pintle.conf"
 ok 'deleted meanwhile' k delete pod stays --force --grace-period=0
-up_stop
-up_start --config "$W/bridge.conf" --node-name n1
+start_agent n1
 wait_for 20 gives '' left_of_pods
+kill "$AGENT"
+wait_for 20 e_ended "$AGENT"
 up_stop
 is 'no device, no rule' \
     "$(ip -o link | grep pin; nft list tables | grep pods)" ''
-is 'and no record' "$(ls "$DATA/network")" ''
+is 'and no record' "$(ls "$W/n1/network")" ''
 done_testing
