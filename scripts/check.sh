@@ -70,6 +70,9 @@ tap watch watch
 tap crash crash
 if wanted e2e && ls tests/e2e/*.sh > /dev/null 2>&1; then
 	sh scripts/kubectl.sh > /dev/null || :
+	for recipe in examples/images/*/; do
+		sh scripts/debian-image.sh "$recipe" > /dev/null || :
+	done
 fi
 tap e2e e2e
 if wanted vm; then
