@@ -72,6 +72,12 @@ say 15
 for dir in "$data"/pods/*/volumes/*/ "$data"/node?/pods/*/volumes/*/; do
 	[ "$(id -u)" != 0 ] || ! mountpoint -q "$dir" || umount -l "$dir"
 done 2> /dev/null
+for node in "$data" "$data"/node?; do
+	for shared in "$node"/pods/*/userns.ns "$node"/run/oci.pods/*/* \
+	    "$node"/run/oci/*/mapped; do
+		[ "$(id -u)" != 0 ] || umount -l "$shared" || :
+	done
+done 2> /dev/null
 for dir in "$data"/run/*/*/ "$data"/node?/run/*/*/; do
 	dir=${dir%/}
 	[ "$(id -u)" = 0 ] && [ -e "$dir/spec" ] || continue

@@ -197,6 +197,7 @@ struct kpod {
 	void		*rt_self;
 	const char	*rt_name;
 	struct pin_pod_net_result net;
+	struct pin_userns *userns;	/* userns.h; NULL: the node's users */
 	struct kcond	 cond[KCOND__COUNT];
 	char		*status;	/* last said */
 	_Atomic(int)	 tell_again;	/* also when it is the same */

@@ -18,6 +18,7 @@
 #include "core/kubelet/devices.h"
 #include "core/kubelet/shutdown.h"
 #include "core/kubelet/pressure.h"
+#include "core/kubelet/userns.h"
 #include "core/kubelet/version.h"
 #include "core/os.h"
 #include "lib/timefmt/timefmt.h"
@@ -213,4 +214,5 @@ machine_status(const struct kubelet *k, int64_t ready_since_s,
 	    "{\"Port\":%u}}", k->log_port);
 	info(k, o);
 	images_write(k, o);
+	userns_write_handlers(k, o);
 }

@@ -8,6 +8,7 @@
 #include "core/kubelet/kubelet_int.h"
 #include "core/kubelet/networks.h"
 #include "core/kubelet/sandbox.h"
+#include "core/kubelet/userns.h"
 
 #define ASK_MS	200		/* what the plugin waits for may be there */
 
@@ -70,6 +71,11 @@ pod_net_make(struct kpod *pod)
 		return (make_by_runtime(pod));
 	if (pod->networked)
 		return (1);
+	if (userns_make(pod, &err) != PIN_OK) {
+		wait_for_net(pod, &err);
+		return (0);
+	}
+	n.userns = pod->userns != NULL ? pod->userns->path : NULL;
 	n.host_network = (uint32_t)pin_obj_true(pod->obj, pin_obj_at(
 	    pod->obj, pin_obj_root(pod->obj), "spec", "hostNetwork", NULL));
 	if (networks_setup(pod->k, &n, &pod->net, &err) != PIN_OK) {

@@ -337,6 +337,7 @@ container_start(struct kpod *pod, struct kcontainer *c, struct pin_err *err)
 	pc.nmounts = m->n;
 	pc.netns = pod->net.netns[0] != '\0' ? pod->net.netns : NULL;
 	pc.host_network = pc.netns == NULL;
+	pc.userns = pod->userns;
 	pc.cpu_milli = container_limit(pod, c, "cpu", 1);
 	pc.memory = container_limit(pod, c, "memory", 0);
 	pc.cpu_request = container_request(pod, c, "cpu", 1);

@@ -75,6 +75,7 @@ pod_fini(struct kpod *pod)
 	free(pod->wrote);
 	free(pod->ports);
 	free(pod->runs);
+	free(pod->userns);
 	for (i = 0; i < pod->n; i++)
 		care_free(&pod->c[i].care);
 	for (i = 0; i < pod->nall; i++)

@@ -23,6 +23,7 @@
 #include "core/kubelet/payload.h"
 #include "core/kubelet/source.h"
 #include "core/kubelet/tokens.h"
+#include "core/kubelet/userns.h"
 
 /* ---- directories ------------------------------------------------------- */
 
@@ -62,6 +63,7 @@ tree_remove(const char *path, struct pin_err *err)
 	if (n < 0 || (size_t)n >= sizeof(dir))
 		return (pin_err_set(err, PIN_ELIMIT, "path is too long"));
 	empty_release(dir);
+	userns_release(dir);
 	slash = strrchr(dir, '/');
 	*slash = '\0';
 	return (image_tree_remove(dir, slash + 1, err));

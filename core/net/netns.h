@@ -12,8 +12,10 @@
 #define NETNS_DIR	"/run/netns"
 
 /* A new one, with nothing but a loopback that is down, at this path below
- * NETNS_DIR. PIN_OK too when one is there. */
-PIN_API int	 netns_make(const char *path, struct pin_err *);
+ * NETNS_DIR. PIN_OK too when one is there. userns is the path of the user
+ * namespace that owns it; NULL: the node's. */
+PIN_API int	 netns_make(const char *path, const char *userns,
+		    struct pin_err *);
 /* It lives on while a process or a descriptor is in it. PIN_OK too when it is
  * not there. */
 PIN_API int	 netns_remove(const char *path, struct pin_err *);

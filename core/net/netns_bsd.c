@@ -12,9 +12,10 @@ refuse(struct pin_err *err)
 }
 
 int
-netns_make(const char *path, struct pin_err *err)
+netns_make(const char *path, const char *userns, struct pin_err *err)
 {
 	(void)path;
+	(void)userns;
 	return (refuse(err));
 }
 

@@ -17,6 +17,8 @@
 #include <sched.h>
 #include <unistd.h>
 
+#include "core/namespace.h"
+
 #define OWN	"/proc/thread-self/ns/net"
 
 int
@@ -80,48 +82,17 @@ folder_make(struct pin_err *err)
 }
 
 int
-netns_make(const char *path, struct pin_err *err)
+netns_make(const char *path, const char *userns, struct pin_err *err)
 {
-	int fd, home, e = 0, rc = netns_open(path, &fd, NULL);
+	int rc = namespace_exists(path) ? PIN_OK : folder_make(err);
 
-	if (rc == PIN_OK) {
-		(void)close(fd);
-		return (PIN_OK);
-	}
-	rc = folder_make(err);
-	if (rc == PIN_OK)
-		rc = netns_open(NULL, &home, err);
 	if (rc != PIN_OK)
 		return (rc);
-	fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0444);
-	if (fd < 0)
-		e = errno;
-	else
-		(void)close(fd);
-	if (e == 0 && unshare(CLONE_NEWNET) != 0)
-		e = errno;
-	else if (e == 0) {
-		if (mount(OWN, path, "none", MS_BIND, NULL) != 0)
-			e = errno;
-		netns_leave(&home);
-	}
-	if (home >= 0)
-		(void)close(home);
-	if (e == 0)
-		return (PIN_OK);
-	(void)unlink(path);
-	return (pin_err_os(err, e == EPERM ? PIN_EFORBIDDEN : PIN_EIO, e,
-	    "make the network namespace %s", path));
+	return (namespace_make(NAMESPACE_NET, path, userns, err));
 }
 
 int
 netns_remove(const char *path, struct pin_err *err)
 {
-	/* EINVAL: nothing is mounted there. */
-	if (umount2(path, MNT_DETACH) != 0 && errno != EINVAL && errno !=
-	    ENOENT)
-		return (pin_err_os(err, PIN_EIO, errno, "unmount %s", path));
-	if (unlink(path) != 0 && errno != ENOENT)
-		return (pin_err_os(err, PIN_EIO, errno, "remove %s", path));
-	return (PIN_OK);
+	return (namespace_remove(path, err));
 }

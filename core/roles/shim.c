@@ -14,5 +14,7 @@ pin_verb_shim(const struct pin_args *args)
 int
 pin_verb_hold(const struct pin_args *args)
 {
-	return (shim_hold(args->word[0]));
+	const char *userns = args->nwords > 1 ? args->word[1] : NULL;
+
+	return (shim_hold(args->word[0], userns));
 }

@@ -161,9 +161,9 @@ const struct pin_verb pin_verbs[] = {
 	    "Internal: the process above one container of the runtime\n"
 	    "process.\n",
 	    0, 1, 1, pin_verb_shim },
-	{ "hold", "FILE", 0,
+	{ "hold", "FILE [USERNS]", 0,
 	    "Internal: the first process of namespaces that several\n"
 	    "containers share. Its process id is left in FILE.\n",
-	    0, 1, 1, pin_verb_hold },
+	    0, 1, 2, pin_verb_hold },
 	{ 0, 0, 0, 0, 0, 0, 0, 0 }
 };

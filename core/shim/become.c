@@ -91,6 +91,7 @@ standard_files(const struct shim_spec *s, const int ends[3], int root,
 	    shim__os_own_terminal(s, say) : -1;
 	int null = own < 0 && (ends[0] < 0 || ends[1] < 0 || ends[2] < 0) ?
 	    open("/dev/null", O_RDWR) : -1;
+	int64_t owner = s->pipe_owner > 0 ? s->pipe_owner : s->uid;
 
 	for (int i = 0; i < 3; i++)
 		if (dup2(own >= 0 ? own : ends[i] < 0 ? null : ends[i], i) < 0)
@@ -107,9 +108,9 @@ standard_files(const struct shim_spec *s, const int ends[3], int root,
 	if (s->terminal && s->rows > 0)
 		shim__os_size(0, s->rows, s->columns);
 	/* Never /dev/null, which is everybody's. */
-	for (int i = 0; i < 3 && root && s->uid > 0; i++)
+	for (int i = 0; i < 3 && root && owner > 0; i++)
 		if (own >= 0 || (ends[i] >= 0 && s->console == NULL))
-			(void)!fchown(i, (uid_t)s->uid, (gid_t)-1);
+			(void)!fchown(i, (uid_t)owner, (gid_t)-1);
 }
 
 static void

@@ -7,9 +7,10 @@
 #include <stdio.h>
 
 int
-shim_hold(const char *file)
+shim_hold(const char *file, const char *userns)
 {
 	(void)file;
+	(void)userns;
 	(void)fprintf(stderr, "pintle hold: this system has no namespaces\n");
 	return (1);
 }

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause
  *
- * hold_linux.c -- the namespaces that containers of one pod share.
+ * hold_linux.c -- the PID namespace that containers of one pod share.
  * One thread. Contract: shim.h. */
 #define _GNU_SOURCE
 #include "core/shim/shim_int.h"
 
+#include <sys/prctl.h>
 #include <sys/wait.h>
 
+#include <fcntl.h>
+#include <grp.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -30,25 +33,45 @@ bury(void)
 	}
 }
 
-int
-shim_hold(const char *file)
+/* This process sees the node's files, so the pod must not be able to trace it
+ * or to look through /proc/1/root. */
+static int
+become_root_of(const char *userns)
 {
-	FILE *f;
+	int fd = open(userns, O_RDONLY | O_CLOEXEC), rc;
+
+	if (fd < 0)
+		return (-1);
+	rc = setns(fd, CLONE_NEWUSER);
+	close(fd);
+	if (rc != 0 || setgroups(0, NULL) != 0 || setgid(0) != 0 ||
+	    setuid(0) != 0)
+		return (-1);
+	return (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0));
+}
+
+int
+shim_hold(const char *file, const char *userns)
+{
+	int fd = open(file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	pid_t pid;
 
-	if (unshare(CLONE_NEWPID | CLONE_NEWIPC) != 0) {
+	if (fd < 0) {
+		perror(file);
+		return (1);
+	}
+	if ((userns != NULL && become_root_of(userns) != 0) ||
+	    unshare(CLONE_NEWPID) != 0 || (pid = fork()) < 0) {
 		perror("pintle hold: new namespaces");
 		return (1);
 	}
-	pid = fork();
-	if (pid == 0)
+	if (pid == 0) {
+		close(fd);
 		bury();
-	f = pid > 0 ? fopen(file, "we") : NULL;
-	if (f == NULL || fprintf(f, "%ld\n", (long)pid) < 0 || fclose(f) != 0)
-	{
+	}
+	if (dprintf(fd, "%ld\n", (long)pid) < 0) {
 		perror(file);
-		if (pid > 0)
-			(void)kill(pid, SIGKILL);
+		(void)kill(pid, SIGKILL);
 		return (1);
 	}
 	return (0);

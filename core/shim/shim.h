@@ -31,6 +31,7 @@
  *	I standard input stays open (else it is empty); "once": until the first
  *	  who talks into it ends
  *	W all three standard descriptors are a terminal; "ROWS COLUMNS"
+ *	w user id that is to own the pipes of the standard descriptors
  *	N network namespace to be in, a file
  *	C socket to be made, at which the program of `p` hands the terminal in
  * DIR/lock   locked as long as the shim lives
@@ -76,9 +77,9 @@
 					 * left: the container waits for him */
 
 int	shim_main(const char *dir);
-/* `pintle hold FILE`: processes and IPC of a pod whose containers share them.
+/* `pintle hold FILE [USERNS]`: the PID namespace that a pod's containers share.
  * Its first process, whose id is then in FILE, does nothing but bury what
- * containers leave; with it all others end. */
-int	shim_hold(const char *file);
+ * containers leave; with it all others end. userns: a path, or NULL. */
+int	shim_hold(const char *file, const char *userns);
 
 #endif

@@ -27,6 +27,7 @@ struct shim_spec {
 	uint16_t	 rows, columns;	/* 0: nobody says */
 	const char	*console;
 	int64_t		 uid, gid;	/* -1: unchanged */
+	int64_t		 pipe_owner;	/* 0: uid */
 	gid_t		 groups[SHIM_GROUPS_MAX];
 	const char	*cgroups[SHIM_CGROUPS_MAX];
 	const char	*volumes[SHIM_VOLUMES_MAX];

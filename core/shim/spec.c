@@ -104,6 +104,7 @@ take(struct shim_spec *s, char what, const char *value)
 	case 'x': s->talks = 1; return (1);
 	case 'u': s->uid = strtoll(value, NULL, 10); return (1);
 	case 'g': s->gid = strtoll(value, NULL, 10); return (1);
+	case 'w': s->pipe_owner = strtoll(value, NULL, 10); return (1);
 	case 'T': s->timeout_ms = strtoll(value, NULL, 10); return (1);
 	case 'S':
 		s->output_size = (size_t)strtoull(value, NULL, 10);

@@ -34,6 +34,9 @@ struct pin_pod_net {
 	const struct pin_obj *pod;	/* the Pod; NULL in a teardown */
 	uint32_t	 is_running;	/* it has containers already */
 	uint32_t	 pad1;
+	/* Since 1.2: the path of the pod's user namespace, which should own its
+	 * network namespace; NULL: the pod has the node's users. */
+	const char	*userns;
 };
 
 struct pin_pod_net_result {

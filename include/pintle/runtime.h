@@ -63,6 +63,13 @@ struct pin_pod_limits {
 	struct pin_hugepages hugepages;
 };
 
+/* The user namespace of a pod with hostUsers: false. Its users and groups 0 to
+ * count - 1 are the node's from first_id on. Since 1.8. */
+struct pin_userns {
+	const char	*path;
+	uint32_t	 first_id, count;
+};
+
 /* Strings end in NUL; lists end in NULL. */
 struct pin_container {
 	uint32_t	 size;
@@ -102,6 +109,7 @@ struct pin_container {
 	/* The CPUs and NUMA nodes it may use, as in "0-3,8"; NULL: all. */
 	const char	*cpus, *memory_nodes;
 	int64_t		 swap;		/* bytes it may swap out; 0: none */
+	const struct pin_userns *userns;	/* NULL: the node's users */
 };
 
 struct pin_container_state {
@@ -356,6 +364,15 @@ typedef int pin_runtime_update_node_fn(void *self,
 typedef int pin_runtime_set_cpus_fn(void *self, const char *id,
     const char *cpus, struct pin_err *);
 
+/* ---- optional features; since 1.8 ------------------------------------- */
+
+enum {
+	PIN_RUNTIME_RECURSIVE_READ_ONLY = 1,
+	PIN_RUNTIME_USER_NAMESPACES = 2,	/* only then is userns given */
+};
+/* Which of them it has on this node. Any thread. */
+typedef uint32_t pin_runtime_features_fn(void *self);
+
 struct pin_runtime_ops {
 	uint32_t		 size;
 	uint32_t		 pad;
@@ -391,6 +408,8 @@ struct pin_runtime_ops {
 	pin_runtime_update_pod_fn *update_pod;
 	pin_runtime_update_node_fn *update_node;
 	pin_runtime_set_cpus_fn	*set_cpus;
+	/* Since 1.8; without it the runtime has none of them. */
+	pin_runtime_features_fn	*features;
 };
 
 #endif

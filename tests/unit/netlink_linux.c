@@ -200,7 +200,7 @@ named(struct nl *home)
 
 	CASE("a network namespace by name: made, used, removed, twice") {
 		for (i = 0; i < 2; i++)
-			CHECK_INT(netns_make(path, &err), PIN_OK);
+			CHECK_INT(netns_make(path, NULL, &err), PIN_OK);
 		CHECK_INT(netns_open(path, &fd, &err), PIN_OK);
 		CHECK_INT(nl_open(NETLINK_ROUTE, fd, &nl, &err), PIN_OK);
 		link_make_pair(home, "out0", "eth0", fd, 0);

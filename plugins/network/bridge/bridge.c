@@ -294,7 +294,7 @@ bridge_setup(void *self, const struct pin_pod_net *pod,
 		rc = base_make(b, err);
 	if (rc == PIN_OK)
 		rc = wire_make(b, &p, gateways, atomic_load(&b->mtu),
-		    res->netns, err);
+		    pod->userns, res->netns, err);
 	if (rc == PIN_OK && p.nports > 0 && !pod->is_running)
 		rc = rules_apply(b, err);
 	if (rc != PIN_OK)

@@ -90,8 +90,8 @@ int	wire_base(const struct bridge *, const struct pin_cidr *own,
 	    uint32_t nown, uint32_t *mtu, struct pin_err *);
 /* gateways: family 0: the pod has its way out already. */
 int	wire_make(const struct bridge *, const struct net_pod *,
-	    const struct pin_ip *gateways, uint32_t mtu, char netns[256],
-	    struct pin_err *);
+	    const struct pin_ip *gateways, uint32_t mtu, const char *userns,
+	    char netns[256], struct pin_err *);
 int	wire_remove(const struct bridge *, const char *uid, struct pin_err *);
 /* What has no record. */
 void	wire_sweep(const struct bridge *);

@@ -415,8 +415,8 @@ inside_set(struct nl *nl, const struct net_pod *p,
 
 int
 wire_make(const struct bridge *b, const struct net_pod *p,
-    const struct pin_ip *gateways, uint32_t mtu, char netns[256],
-    struct pin_err *err)
+    const struct pin_ip *gateways, uint32_t mtu, const char *userns,
+    char netns[256], struct pin_err *err)
 {
 	struct nl *outside = NULL, *inside = NULL;
 	char outer[LINK_NAME_MAX];
@@ -424,7 +424,7 @@ wire_make(const struct bridge *b, const struct net_pod *p,
 
 	path_of(b, p->uid, netns);
 	outer_name(b, p->uid, outer);
-	rc = netns_make(netns, err);
+	rc = netns_make(netns, userns, err);
 	if (rc == PIN_OK)
 		rc = netns_open(netns, &ns, err);
 	if (rc == PIN_OK)

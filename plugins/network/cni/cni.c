@@ -110,7 +110,7 @@ attach(struct cni *cni, const struct pin_pod_net *pod, struct attachment *a,
 		rc = cache_write(cni, a, err);
 	if (rc != PIN_OK)
 		return (rc);
-	rc = pod_netns_make(a->netns, err);
+	rc = pod_netns_make(a->netns, pod->userns, err);
 	if (rc == PIN_OK)
 		rc = chain_add(cni, a, err);
 	if (rc == PIN_OK)

@@ -87,7 +87,7 @@ int	result_read(const struct attachment *, struct pin_pod_net_result *,
 
 int	pod_netns_supported(struct pin_err *);
 /* A network namespace whose loopback device is up. */
-int	pod_netns_make(const char *netns, struct pin_err *);
+int	pod_netns_make(const char *netns, const char *userns, struct pin_err *);
 int	pod_netns_exists(const char *netns);
 
 #endif

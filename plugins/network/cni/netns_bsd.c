@@ -12,9 +12,10 @@ pod_netns_supported(struct pin_err *err)
 }
 
 int
-pod_netns_make(const char *netns, struct pin_err *err)
+pod_netns_make(const char *netns, const char *userns, struct pin_err *err)
 {
 	(void)netns;
+	(void)userns;
 	return (pod_netns_supported(err));
 }
 
@@ -22,5 +23,6 @@ int
 pod_netns_exists(const char *netns)
 {
 	(void)netns;
+	(void)userns;
 	return (0);
 }

@@ -21,10 +21,10 @@ pod_netns_supported(struct pin_err *err)
 }
 
 int
-pod_netns_make(const char *netns, struct pin_err *err)
+pod_netns_make(const char *netns, const char *userns, struct pin_err *err)
 {
 	struct nl *inside = NULL;
-	int fd = -1, rc = netns_make(netns, err);
+	int fd = -1, rc = netns_make(netns, userns, err);
 
 	if (rc == PIN_OK)
 		rc = netns_open(netns, &fd, err);

@@ -64,6 +64,9 @@ int	runtime_stats(const struct shims *, const struct cgroups *,
  * source reach no other namespace, so that a mount could not be as asked. */
 int	runtime_os_shared(const char *source, struct pin_err *);
 
+/* features_linux.c, features_bsd.c: the PIN_RUNTIME_... that the kernel has. */
+uint32_t runtime_os_features(void);
+
 /* held.c. In ROOT/ID, from start to remove. */
 int	runtime_image_hold(const struct shims *, const char *id,
 	    const struct image_info *, struct pin_err *);

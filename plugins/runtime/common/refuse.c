@@ -25,9 +25,13 @@ static const struct rule of_container[] = {
 };
 
 static const struct rule of_pod[] = {
-	{ "hostUsers", PIN_FALSE, NULL, "there are no user namespaces" },
 	{ SELINUX, 0, NULL, "labels of SELinux are not set" },
 	{ "securityContext.windowsOptions", 0, NULL, "this is no Windows" },
+};
+
+static const struct rule without_userns = {
+	"hostUsers", PIN_FALSE, NULL, "user namespaces need the runtime oci, "
+	"Linux 5.19 and user.max_user_namespaces above 0"
 };
 
 static int
@@ -93,6 +97,9 @@ runtime_refuse(const struct pin_container *c, const char *runtime,
 	if (rc == PIN_OK)
 		rc = check(o, pin_obj_get(o, pin_obj_root(o), "spec"), of_pod,
 		    PIN_LEN(of_pod), "spec.", runtime, err);
+	if (rc == PIN_OK && !PIN_HAS(c, userns))
+		rc = check(o, pin_obj_get(o, pin_obj_root(o), "spec"),
+		    &without_userns, 1, "spec.", runtime, err);
 	return (rc == PIN_OK ? check_limits(c, runtime, err) : rc);
 }
 

@@ -167,7 +167,8 @@ oci_bundle(const struct oci_start *s, const char *dir, struct pin_err *err)
 	pin_out_init(&out, NULL, OCI_CONFIG_MAX);
 	pin_out_cstr(&out, "{\"ociVersion\":\"1.0.0\",");
 	put_process(s, &out);
-	pin_out_printf(&out, ",\"root\":{\"path\":\"root\",\"readonly\":%s}",
+	pin_out_printf(&out, ",\"root\":{\"path\":\"%s\",\"readonly\":%s}",
+	    s->userns != NULL ? OCI_MAPPED_VIEW "/root" : "root",
 	    s->c->read_only_root ? "true" : "false");
 	if (s->c->hostname != NULL && !oci_pod_says(s, "hostNetwork")) {
 		pin_out_cstr(&out, ",\"hostname\":");

@@ -6,6 +6,7 @@
  *
  *	DATA/run/oci/ID/	the shim's files, config.json, overlay
  *	DATA/run/oci.state/	what the runtime itself keeps
+ *	DATA/run/oci.pods/UID/	what the containers of a pod share
  *
  * Threads: shims.h. Contract: pintle/runtime.h. */
 #include "oci.h"
@@ -35,6 +36,7 @@ static pin_runtime_list_fn oci_list;
 static pin_runtime_run_fn oci_command;
 static pin_runtime_exec_fn oci_session;
 static pin_runtime_talk_fn oci_talk;
+static pin_runtime_features_fn oci_features;
 static pin_runtime_stats_fn oci_stats;
 static pin_runtime_pull_fn oci_pull;
 static pin_runtime_update_fn oci_update;
@@ -50,6 +52,7 @@ static const struct pin_runtime_ops oci_ops = {
 	.run = oci_command,
 	.exec = oci_session,
 	.talk = oci_talk,
+	.features = oci_features,
 	.stats = oci_stats,
 	.pull = oci_pull,
 	.update = oci_update,
@@ -184,8 +187,18 @@ oci_attach(void *self, const struct pin_runtime_sink *sink,
     struct pin_err *err)
 {
 	struct oci *o = self;
+	int rc = shims_attach(&o->shims, sink, err);
 
-	return (shims_attach(&o->shims, sink, err));
+	if (rc == PIN_OK)
+		oci_share_sweep(o);
+	return (rc);
+}
+
+static uint32_t
+oci_features(void *self)
+{
+	(void)self;
+	return (runtime_os_features());
 }
 
 /* ---- images ------------------------------------------------------------ */
@@ -293,6 +306,8 @@ start_prepare(struct oci_start *s, struct pin_err *err)
 	const struct pin_container *c = s->c;
 	int rc;
 
+	if (PIN_HAS(c, userns))
+		s->userns = c->userns;
 	if (c->pod != NULL) {
 		s->pod_sec = pin_obj_at(c->pod, pin_obj_root(c->pod), "spec",
 		    "securityContext", NULL);
@@ -328,6 +343,20 @@ record(struct pin_out *out, char what, const char *value)
 }
 
 static void
+spec_add_userns(const struct oci_start *s, const char *dir, struct pin_out *out)
+{
+	char text[OCI_PATH_MAX];
+
+	snprintf(text, sizeof(text), "%s/" OCI_MAPPED, dir);
+	record(out, 'm', text);
+	record(out, 't', OCI_MAPPED_VIEW);
+	record(out, 's', "");
+	/* From inside, the OCI runtime may not give the node's pipes away. */
+	snprintf(text, sizeof(text), "%u", s->userns->first_id + s->user.uid);
+	record(out, 'w', text);
+}
+
+static void
 spec_make(const struct oci_start *s, const char *dir, struct pin_out *out)
 {
 	const char *path = getenv("PATH");
@@ -359,6 +388,8 @@ spec_make(const struct oci_start *s, const char *dir, struct pin_out *out)
 	record(out, 'l', s->c->log);
 	runtime_standard_files(s->c, out);
 	record(out, 'd', dir);
+	if (s->userns != NULL)
+		spec_add_userns(s, dir, out);
 	snprintf(text, sizeof(text), "%d", (int)s->c->oom_score);
 	record(out, 'O', text);
 	if (!s->o->own_limits)
@@ -410,7 +441,9 @@ start_run(struct oci_start *s, const char *dir, struct pin_err *err)
 	if (rc == PIN_OK)
 		rc = runtime_note_stop(&s->o->shims, id, runtime_stop_signal(
 		    s->c, &s->image), err);
-	if (rc == PIN_OK)
+	if (rc == PIN_OK && s->userns != NULL)
+		rc = oci_os_mount_mapped(s, dir, err);
+	else if (rc == PIN_OK)
 		rc = oci_os_mount(s->image.root, dir, (int)
 		    s->c->read_only_root, err);
 	if (rc == PIN_OK)
@@ -423,6 +456,8 @@ start_run(struct oci_start *s, const char *dir, struct pin_err *err)
 	spec_make(s, dir, &spec);
 	rc = shims_run(&s->o->shims, id, &spec, err);
 	pin_out_fini(&spec);
+	if (s->userns != NULL)
+		oci_os_unmount_mapped(dir);
 	if (rc == PIN_OK)
 		return (rc);
 	snprintf(path, sizeof(path), "%s/runtime.log", dir);
@@ -526,6 +561,7 @@ oci_remove(void *self, const char *id, struct pin_err *err)
 	if (shims_path(&o->shims, dir, id, NULL) == PIN_OK &&
 	    access(dir, F_OK) == 0) {
 		runtime_delete(o, id);
+		oci_os_unmount_mapped(dir);
 		oci_os_unmount(dir);
 		runtime_image_release(&o->shims, id);
 	}

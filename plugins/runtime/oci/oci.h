@@ -55,7 +55,9 @@ struct oci_start {
 	const char *const *volumes;	/* of the image */
 	pin_node	 pod_sec, sec;	/* securityContexts */
 	long		 target;	/* whose processes it sees; 0: own */
-	int		 shares;	/* these, and IPC, with its pod */
+	const struct pin_userns *userns; /* NULL: the node's users */
+	/* What it shares with its pod, as paths; "": it has its own. */
+	char		 ipc[OCI_PATH_MAX], shm[OCI_PATH_MAX];
 	struct pin_obj	*profile;	/* seccomp, of the node; or NULL */
 	char		 apparmor[256];	/* profile; "": none */
 };
@@ -64,9 +66,28 @@ struct oci_start {
  * them is a container like the others, but of no image and with a name that
  * none can have. */
 int	oci_share(struct oci_start *, struct pin_err *);
-/* Ends it when id was the last of its pod. */
+/* Ends what the pod shares when id was its last container. */
 void	oci_share_leave(struct oci *, const char *id);
+/* The same for all pods without containers. */
+void	oci_share_sweep(struct oci *);
 int	oci_is_shared(const struct oci *, const char *id);
+
+/* ipc_linux.c, oci_bsd.c: a pod's IPC namespace and /dev/shm, mounted below
+ * DATA/OCI_PODS/UID. The first container makes them. Sets s->ipc and s->shm. */
+#define OCI_PODS	"run/oci.pods"
+int	oci_os_ipc_join(struct oci_start *, struct pin_err *);
+void	oci_os_ipc_remove(const struct oci *, const char *pod_uid);
+
+/* idmap_linux.c, oci_bsd.c: the files of a container in a user namespace. They
+ * are mounted below DIR/OCI_MAPPED while it is created. The pod's root may not
+ * enter DATA, so the shim shows that directory to the OCI runtime, and to
+ * nobody else, at OCI_MAPPED_VIEW. */
+#define OCI_MAPPED	"mapped"
+#define OCI_MAPPED_VIEW	"/run/pintle-mapped"
+/* Instead of oci_os_mount. PIN_EINVALID names what cannot be mapped. */
+int	oci_os_mount_mapped(const struct oci_start *, const char *dir,
+	    struct pin_err *);
+void	oci_os_unmount_mapped(const char *dir);
 
 /* profile.c: profiles of the node for s: DATA/seccomp/NAME, and what AppArmor
  * has loaded. */

@@ -39,6 +39,37 @@ oci_os_unmount(const char *dir)
 	(void)dir;
 }
 
+int
+oci_os_mount_mapped(const struct oci_start *s, const char *dir,
+    struct pin_err *err)
+{
+	(void)s;
+	(void)dir;
+	return (pin_err_set(err, PIN_EINVALID, "spec.hostUsers: this system "
+	    "has no user namespaces"));
+}
+
+void
+oci_os_unmount_mapped(const char *dir)
+{
+	(void)dir;
+}
+
+int
+oci_os_ipc_join(struct oci_start *s, struct pin_err *err)
+{
+	(void)s;
+	(void)err;
+	return (PIN_OK);
+}
+
+void
+oci_os_ipc_remove(const struct oci *o, const char *pod_uid)
+{
+	(void)o;
+	(void)pod_uid;
+}
+
 void
 oci_os_cgroup_view(void)
 {

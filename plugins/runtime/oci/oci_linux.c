@@ -23,8 +23,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/namespace.h"
+
 #define CGROUP		CGROUP_DIR
 #define UNIFIED		CGROUP_DIR "/unified"
+#define RESTRICTED	"\"nosuid\",\"noexec\",\"nodev\""	/* a mount */
 
 /* ---- cgroups ----------------------------------------------------------- */
 
@@ -147,11 +150,8 @@ static const struct {
 	    "\"size=65536k\"" },
 	{ "/dev/pts", "devpts", "devpts", "\"nosuid\",\"noexec\","
 	    "\"newinstance\",\"ptmxmode=0666\",\"mode=0620\",\"gid=5\"" },
-	{ "/dev/shm", "tmpfs", "shm", "\"nosuid\",\"noexec\",\"nodev\","
-	    "\"mode=1777\",\"size=65536k\"" },
 	{ "/dev/mqueue", "mqueue", "mqueue",
 	    "\"nosuid\",\"noexec\",\"nodev\"" },
-	{ "/sys", "sysfs", "sysfs", "\"nosuid\",\"noexec\",\"nodev\"" },
 };
 
 static void
@@ -170,13 +170,59 @@ put_volume(const struct oci_start *s, uint32_t i, struct pin_out *out)
 {
 	const struct pin_mount *m = &s->c->mounts[i];
 	uint32_t asks = runtime_mount_asks(s->c, i);
-	char options[64];
+	char options[64], mapped[64];
 
 	snprintf(options, sizeof(options), "\"%s\",\"%s\"",
 	    asks & RUNTIME_SHARED ? "rshared" : asks & RUNTIME_SLAVE ?
 	    "rslave" : "rprivate", !m->read_only ? "rw" : asks &
 	    (RUNTIME_READ_ALL | RUNTIME_READ_ALL_IF) ? "rro" : "ro");
-	put_bind(m->source, m->target, options, out);
+	snprintf(mapped, sizeof(mapped), OCI_MAPPED_VIEW "/%u", i);
+	put_bind(s->userns != NULL ? mapped : m->source, m->target, options,
+	    out);
+}
+
+static void
+put_shm(const struct oci_start *s, struct pin_out *out)
+{
+	if (s->shm[0] != '\0')
+		put_bind(s->userns != NULL ? OCI_MAPPED_VIEW "/shm" : s->shm,
+		    "/dev/shm", "\"rprivate\"," RESTRICTED, out);
+	else
+		pin_out_cstr(out, ",{\"destination\":\"/dev/shm\",\"type\":"
+		    "\"tmpfs\",\"source\":\"shm\",\"options\":[" RESTRICTED
+		    ",\"mode=1777\",\"size=65536k\"]}");
+}
+
+/* Only the owner of a network namespace may mount a new sysfs. */
+static void
+put_sysfs(const struct oci_start *s, struct pin_out *out)
+{
+	const char *netns = s->c->netns;
+
+	if (s->userns != NULL &&
+	    (netns == NULL || !namespace_is_owned_by(netns, s->userns->path)))
+		put_bind("/sys", "/sys", "\"ro\"," RESTRICTED, out);
+	else
+		pin_out_printf(out, ",{\"destination\":\"/sys\",\"type\":"
+		    "\"sysfs\",\"source\":\"sysfs\",\"options\":[" RESTRICTED
+		    ",\"%s\"]}", s->c->privileged ? "rw" : "ro");
+}
+
+/* `path` is below DIR/root. If image_dir had to make it, it belongs to the
+ * node's root, whom the pod does not know. */
+static void
+put_mapped_image_volume(const struct oci_start *s, const char *dir,
+    const char *path, const char *target, struct pin_out *out)
+{
+	char source[sizeof(OCI_MAPPED_VIEW) + IMAGE_PATH_MAX];
+	uint32_t owner = s->userns->first_id;
+	struct stat st;
+
+	if (lstat(path, &st) == 0 && st.st_uid == 0)
+		(void)!lchown(path, owner, owner);
+	snprintf(source, sizeof(source), OCI_MAPPED_VIEW "%s",
+	    path + strlen(dir));
+	put_bind(source, target, "\"rprivate\",\"rw\"", out);
 }
 
 /* Below a root that is read-only, a volume of the image is a way into the
@@ -192,7 +238,9 @@ put_image_volumes(const struct oci_start *s, const char *dir,
 	snprintf(root, sizeof(root), "%s/root", dir);
 	for (; s->c->read_only_root && *v != NULL && rc == PIN_OK; v++) {
 		rc = image_dir(root, *v, at, err);
-		if (rc == PIN_OK)
+		if (rc == PIN_OK && s->userns != NULL)
+			put_mapped_image_volume(s, dir, at, *v, out);
+		else if (rc == PIN_OK)
 			put_bind(at, *v, "\"rprivate\",\"rw\"", out);
 	}
 	return (rc);
@@ -230,10 +278,11 @@ put_mounts(const struct oci_start *s, const char *dir, struct pin_out *out,
 	pin_out_cstr(out, ",\"mounts\":[");
 	for (size_t i = 0; i < PIN_LEN(mounts); i++)
 		pin_out_printf(out, "%s{\"destination\":\"%s\",\"type\":\"%s\","
-		    "\"source\":\"%s\",\"options\":[%s%s]}", i > 0 ? "," : "",
+		    "\"source\":\"%s\",\"options\":[%s]}", i > 0 ? "," : "",
 		    mounts[i].target, mounts[i].type, mounts[i].source,
-		    mounts[i].options, strcmp(mounts[i].target, "/sys") == 0 ?
-		    s->c->privileged ? ",\"rw\"" : ",\"ro\"" : "");
+		    mounts[i].options);
+	put_shm(s, out);
+	put_sysfs(s, out);
 	if (s->o->cgroups.kind == CGROUP_V2)
 		pin_out_printf(out, ",{\"destination\":\"" CGROUP "\",\"type\""
 		    ":\"cgroup\",\"source\":\"cgroup\",\"options\":[\"nosuid\","
@@ -258,6 +307,25 @@ propagation(const struct oci_start *s)
 }
 
 static void
+put_joined(const char *type, const char *path, struct pin_out *out)
+{
+	pin_out_printf(out, ",{\"type\":\"%s\",\"path\":", type);
+	pin_json_quote(out, pin_str(path));
+	pin_out_char(out, '}');
+}
+
+/* The namespace has them already; runc 1.1 cannot read them from it. */
+static void
+put_id_mappings(const struct pin_userns *userns, struct pin_out *out)
+{
+	static const char *const keys[] = { "uidMappings", "gidMappings" };
+
+	for (size_t i = 0; i < PIN_LEN(keys); i++)
+		pin_out_printf(out, ",\"%s\":[{\"containerID\":0,\"hostID\":%u,"
+		    "\"size\":%u}]", keys[i], userns->first_id, userns->count);
+}
+
+static void
 put_namespaces(const struct oci_start *s, struct pin_out *out)
 {
 	pin_out_cstr(out, "\"namespaces\":[{\"type\":\"mount\"}");
@@ -268,18 +336,16 @@ put_namespaces(const struct oci_start *s, struct pin_out *out)
 			    s->target);
 		pin_out_char(out, '}');
 	}
-	if (!oci_pod_says(s, "hostIPC") && s->shares)
-		pin_out_printf(out, ",{\"type\":\"ipc\",\"path\":"
-		    "\"/proc/%ld/ns/ipc\"}", s->target);
+	if (s->userns != NULL)
+		put_joined("user", s->userns->path, out);
+	if (s->ipc[0] != '\0')
+		put_joined("ipc", s->ipc, out);
 	else if (!oci_pod_says(s, "hostIPC"))
 		pin_out_cstr(out, ",{\"type\":\"ipc\"}");
 	if (!oci_pod_says(s, "hostNetwork"))
 		pin_out_cstr(out, ",{\"type\":\"uts\"}");
-	if (s->c->netns != NULL && !s->c->host_network) {
-		pin_out_cstr(out, ",{\"type\":\"network\",\"path\":");
-		pin_json_quote(out, pin_str(s->c->netns));
-		pin_out_char(out, '}');
-	}
+	if (s->c->netns != NULL && !s->c->host_network)
+		put_joined("network", s->c->netns, out);
 	if (s->o->cgroups.kind == CGROUP_V2)
 		pin_out_cstr(out, ",{\"type\":\"cgroup\"}");
 	pin_out_char(out, ']');
@@ -502,6 +568,8 @@ oci_os_config(const struct oci_start *s, const char *dir, struct pin_out *out,
 	pin_out_char(out, '"');
 	pin_out_printf(out, "%s/%s\"", s->o->cgroups.name, s->c->id);
 	put_sysctls(s, out);
+	if (s->userns != NULL)
+		put_id_mappings(s->userns, out);
 	put_resources(s, out);
 	put_devices(s->c, out);
 	if (!unmasked) {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause
  *
- * share.c -- pods whose containers see each other's processes
- * (shareProcessNamespace): one process of its own, `pintle hold`, is the first
- * of them all, so that containers may come and go.
+ * share.c -- what the containers of a pod share, from the start of the first to
+ * the removal of the last: IPC always, processes with shareProcessNamespace.
+ * For the latter `pintle hold` is the first process of them all, so that
+ * containers may come and go.
  * Work pool, one start or removal a pod at a time.
  * Contract: oci.h; core/shim/shim.h, shim_hold. */
 #include "oci.h"
@@ -13,6 +14,14 @@
 
 #define HOLD	"-hold"		/* no container is called so */
 #define NOTE	"shared"	/* in the directory of one that shares */
+#define UID_LEN	36
+
+/* The agent's ids are "UID-NAME-ATTEMPT". Any other belongs to no pod. */
+static int
+has_pod(const char *id)
+{
+	return (strlen(id) > UID_LEN && id[UID_LEN] == '-');
+}
 
 static void
 hold_id(const char *pod_uid, char out[128])
@@ -28,7 +37,8 @@ record(struct pin_out *out, char what, const char *value)
 }
 
 static int
-hold_start(struct oci *o, const char *id, struct pin_err *err)
+hold_start(struct oci *o, const char *id, const struct pin_userns *userns,
+    struct pin_err *err)
 {
 	char dir[OCI_PATH_MAX], path[OCI_PATH_MAX + 8];
 	struct pin_out spec;
@@ -45,6 +55,8 @@ hold_start(struct oci *o, const char *id, struct pin_err *err)
 	record(&spec, 'a', "hold");
 	snprintf(path, sizeof(path), "%s/init", dir);
 	record(&spec, 'a', path);
+	if (userns != NULL)
+		record(&spec, 'a', userns->path);
 	record(&spec, 'p', path);
 	record(&spec, 'd', dir);
 	snprintf(path, sizeof(path), "%s/log", dir);
@@ -62,20 +74,19 @@ oci_share(struct oci_start *s, struct pin_err *err)
 {
 	const char *uid = s->c->pod_uid;
 	char id[128];
-	int rc = PIN_OK;
+	int rc = has_pod(s->c->id) ? oci_os_ipc_join(s, err) : PIN_OK;
 
-	if (!oci_pod_says(s, "shareProcessNamespace"))
-		return (PIN_OK);
+	if (rc != PIN_OK || !oci_pod_says(s, "shareProcessNamespace"))
+		return (rc);
 	s->target = runtime_process_of(&s->o->shims, uid, HOLD);
 	if (s->target <= 0) {
 		hold_id(uid, id);
-		rc = hold_start(s->o, id, err);
+		rc = hold_start(s->o, id, s->userns, err);
 		s->target = runtime_process_of(&s->o->shims, uid, HOLD);
 	}
 	if (rc == PIN_OK && s->target <= 0)
 		rc = pin_err_set(err, PIN_EIO, "shareProcessNamespace: the "
 		    "first process of the pod has ended");
-	s->shares = rc == PIN_OK;
 	return (rc != PIN_OK ? rc : runtime_note(&s->o->shims, s->c->id, NOTE,
 	    "", err));
 }
@@ -109,24 +120,43 @@ count(void *arg, const char *id)
 	return (0);
 }
 
-/* "UID-NAME-ATTEMPT"; a name may have a '-', as the uid has. */
 void
 oci_share_leave(struct oci *o, const char *id)
 {
-	enum { UID_LEN = 36 };
 	struct others q = { .pod = id, .len = UID_LEN + 1 };
 	char uid[UID_LEN + 1], hold[128];
 
-	if (strlen(id) <= UID_LEN || id[UID_LEN] != '-')
+	if (!has_pod(id))
 		return;
 	memcpy(uid, id, UID_LEN);
 	uid[UID_LEN] = '\0';
 	hold_id(uid, hold);
 	q.hold = hold;
-	(void)pin_path_list(pin_env_host(o->env), o->shims.root, count, &q,
-	    NULL);
-	if (!q.held || q.n > 0)
+	if (pin_path_list(pin_env_host(o->env), o->shims.root, count, &q,
+	    NULL) != PIN_OK || q.n > 0)
+		return;
+	oci_os_ipc_remove(o, uid);
+	if (!q.held)
 		return;
 	(void)shims_forget(&o->shims, hold, NULL);
 	(void)shims_erase(&o->shims, hold, NULL);
+}
+
+static int
+sweep_pod(void *arg, const char *uid)
+{
+	char id[128];
+
+	hold_id(uid, id);
+	oci_share_leave(arg, id);
+	return (0);
+}
+
+void
+oci_share_sweep(struct oci *o)
+{
+	char dir[OCI_PATH_MAX];
+
+	snprintf(dir, sizeof(dir), "%s/" OCI_PODS, o->data);
+	(void)pin_path_list(pin_env_host(o->env), dir, sweep_pod, o, NULL);
 }

@@ -26,6 +26,7 @@ static pin_runtime_list_fn process_list;
 static pin_runtime_run_fn process_run;
 static pin_runtime_exec_fn process_exec;
 static pin_runtime_talk_fn process_talk;
+static pin_runtime_features_fn process_features;
 static pin_runtime_stats_fn process_stats;
 static pin_runtime_pull_fn process_pull;
 static pin_runtime_update_fn process_update;
@@ -41,6 +42,7 @@ static const struct pin_runtime_ops process_ops = {
 	.run = process_run,
 	.exec = process_exec,
 	.talk = process_talk,
+	.features = process_features,
 	.stats = process_stats,
 	.pull = process_pull,
 	.update = process_update,
@@ -421,6 +423,13 @@ process_talk(void *self, const char *id, struct pin_session *s,
 	struct process *p = self;
 
 	return (shims_session_talk(&p->shims, id, s, err));
+}
+
+static uint32_t
+process_features(void *self)
+{
+	(void)self;
+	return (runtime_os_features() & PIN_RUNTIME_RECURSIVE_READ_ONLY);
 }
 
 static int
