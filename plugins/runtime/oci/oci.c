@@ -64,8 +64,8 @@ static const struct pin_option oci_options[] = {
 	{ "seccomp-default", PIN_OPT_BOOL, 0, "true", "the profile "
 	    "RuntimeDefault also for pods that name none", 0, 0 },
 	{ "apparmor-default", PIN_OPT_STRING, 0, NULL, "the loaded profile "
-	    "of AppArmor that RuntimeDefault means; default: none, and such a "
-	    "pod waits", 0, 0 },
+	    "of AppArmor that RuntimeDefault means; default: pintle-default, "
+	    "which is built in", 0, 0 },
 	{ "shim", PIN_OPT_PATH, PIN_OPTF_EXISTS, NULL,
 	    "program that stands above a container; default: this one", 0,
 	    0 },

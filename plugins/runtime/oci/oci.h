@@ -93,6 +93,11 @@ void	oci_os_unmount_mapped(const char *dir);
  * has loaded. */
 int	oci_profiles(struct oci_start *, struct pin_err *);
 
+/* apparmor.c: sets s->apparmor from the members of an appArmorProfile, which
+ * are empty when the pod has none. */
+int	oci_apparmor(struct oci_start *, struct pin_str type,
+	    struct pin_str name, struct pin_err *);
+
 /* bundle.c: DIR/config.json. */
 int	oci_bundle(const struct oci_start *, const char *dir,
 	    struct pin_err *);

@@ -11,8 +11,6 @@
 #include <string.h>
 
 #define PROFILE_MAX	((size_t)1 << 20)
-#define APPARMOR_ON	"/sys/module/apparmor/parameters/enabled"
-#define APPARMOR_LOADED	"/sys/kernel/security/apparmor/profiles"
 
 /* The container's, else the pod's; 0: neither says. */
 static pin_node
@@ -53,62 +51,6 @@ load_filter(struct oci_start *s, struct pin_str name, struct pin_err *err)
 	return (rc == PIN_OK ? rc : PIN_ENOTFOUND);
 }
 
-/* A line is "NAME (enforce)". */
-static int
-is_loaded(const char *name)
-{
-	FILE *f = fopen(APPARMOR_LOADED, "re");
-	size_t n = strlen(name);
-	char line[1024];
-	int found = 0;
-
-	while (f != NULL && !found && fgets(line, sizeof(line), f) != NULL)
-		found = strncmp(line, name, n) == 0 && strncmp(line + n, " (",
-		    2) == 0;
-	if (f != NULL)
-		fclose(f);
-	return (found);
-}
-
-static int
-is_enforced(void)
-{
-	FILE *f = fopen(APPARMOR_ON, "re");
-	int on = f != NULL && fgetc(f) == 'Y';
-
-	if (f != NULL)
-		fclose(f);
-	return (on);
-}
-
-static int
-choose_armor(struct oci_start *s, struct pin_str type, struct pin_str name,
-    struct pin_err *err)
-{
-	static const char where[] = "securityContext.appArmorProfile";
-
-	if (type.len == 0 || pin_str_is(type, "Unconfined") ||
-	    s->c->privileged)
-		return (PIN_OK);
-	if (!is_enforced())
-		return (pin_err_set(err, PIN_EINVALID, "%s: AppArmor is not "
-		    "enabled on the host", where));
-	if (pin_str_is(type, "RuntimeDefault")) {
-		if (s->o->apparmor_default == NULL)
-			return (pin_err_set(err, PIN_EINVALID, "%s.type: "
-			    "RuntimeDefault: the runtime oci has no "
-			    "apparmor-default", where));
-		name = pin_str(s->o->apparmor_default);
-	}
-	if (name.len >= sizeof(s->apparmor))
-		return (pin_err_set(err, PIN_EINVALID, "%s: its name is too "
-		    "long", where));
-	snprintf(s->apparmor, sizeof(s->apparmor), PIN_SFMT, PIN_SARG(name));
-	return (is_loaded(s->apparmor) ? PIN_OK : pin_err_set(err,
-	    PIN_ENOTFOUND, "%s: profile \"%s\" is not loaded", where,
-	    s->apparmor));
-}
-
 int
 oci_profiles(struct oci_start *s, struct pin_err *err)
 {
@@ -124,7 +66,7 @@ oci_profiles(struct oci_start *s, struct pin_err *err)
 		rc = load_filter(s, pin_obj_str(o, pin_obj_get(o, n,
 		    "localhostProfile")), err);
 	n = profile_of(s, "appArmorProfile");
-	return (rc != PIN_OK ? rc : choose_armor(s, pin_obj_str(o, pin_obj_get(
+	return (rc != PIN_OK ? rc : oci_apparmor(s, pin_obj_str(o, pin_obj_get(
 	    o, n, "type")), pin_obj_str(o, pin_obj_get(o, n,
 	    "localhostProfile")), err));
 }
