@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "core/controller/controller_int.h"
+#include "core/deadline.h"
 
 #define CLOSE_MAX_S	10	/* of waiting for the API server to let go */
 
@@ -71,7 +72,7 @@ controllers_open(struct pin_host *host, struct pin_plugins *plugins,
 	cs->host = host;
 	cs->plugins = plugins;
 	PIN_ASSERT(pthread_mutex_init(&cs->lock, NULL) == 0);
-	PIN_ASSERT(pthread_cond_init(&cs->ended, NULL) == 0);
+	deadline_cond_init(&cs->ended);
 	*out = cs;
 	rc = pin_loop_open(host, "controllers", &cs->loop, err);
 	if (rc == PIN_OK) {
@@ -115,8 +116,7 @@ wait_gone(struct controllers *cs)
 	struct timespec until;
 	int rc = 0, gone;
 
-	(void)clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += CLOSE_MAX_S;
+	until = deadline_in_s(CLOSE_MAX_S);
 	(void)pthread_mutex_lock(&cs->lock);
 	while (!cs->gone && rc == 0)
 		rc = pthread_cond_timedwait(&cs->ended, &cs->lock, &until);

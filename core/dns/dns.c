@@ -13,6 +13,7 @@
 #include <time.h>
 
 #include "core/client/informer.h"
+#include "core/deadline.h"
 #include "core/dns/answerer.h"
 
 #define DNS_MAGIC	0x646e7321u
@@ -212,7 +213,7 @@ dns_open(const struct dns_opts *o, struct pin_addr *bound, struct dns **out,
 	d->host = o->host;
 	d->listen = o->listen;
 	PIN_ASSERT(pthread_mutex_init(&d->lock, NULL) == 0);
-	PIN_ASSERT(pthread_cond_init(&d->ended, NULL) == 0);
+	deadline_cond_init(&d->ended);
 	*out = d;
 	d->zone = zone_new(o->config->domain);
 	rc = pin_loop_open(o->host, "dns", &d->loop, err);
@@ -269,8 +270,7 @@ stop(struct dns *d)
 	struct timespec until;
 	int rc = 0;
 
-	(void)clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += CLOSE_MAX_S;
+	until = deadline_in_s(CLOSE_MAX_S);
 	d->stop.fn = on_stop;
 	pin_loop_post(d->loop, &d->stop);
 	(void)pthread_mutex_lock(&d->lock);

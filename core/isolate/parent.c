@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "core/deadline.h"
 #include "core/isolate/wire.h"
 #include "core/loader/call_int.h"
 #include "core/loader/loader_int.h"
@@ -448,10 +449,7 @@ call_wait(struct pin_isolate *is)
 		if (now >= is->again_ns)
 			return (NULL);
 		left = is->again_ns - now;
-		(void)clock_gettime(CLOCK_REALTIME, &ts);
-		left += (uint64_t)ts.tv_nsec;
-		ts.tv_sec += (time_t)(left / 1000000000);
-		ts.tv_nsec = (long)(left % 1000000000);
+		ts = deadline_in_ms(left / 1000000 + 1);
 		(void)pthread_cond_timedwait(&is->wake, &is->lock, &ts);
 	}
 	c = is->first;
@@ -540,7 +538,7 @@ pin__isolate_open(const struct pin__maker *mk, struct pin_stage *st,
 	is->wire.fd = is->ask.fd = -1;
 	is->last = &is->first;
 	PIN_ASSERT(pthread_mutex_init(&is->lock, NULL) == 0);
-	PIN_ASSERT(pthread_cond_init(&is->wake, NULL) == 0);
+	deadline_cond_init(&is->wake);
 	rc = child_start(is, err);	/* its open may refuse: say so now */
 	if (rc == PIN_OK) {
 		rc = pthread_create(&is->thread, NULL, run, is);

@@ -115,7 +115,9 @@ struct kcontainer {
 	uint32_t	 has_last, pad2;
 	struct pin_container_state last; /* of the one before */
 	char		 last_reason[48];
-	uint64_t	 backoff_ms, backoff_at;
+	uint64_t	 backoff_ms;
+	/* Of the newest instance, in host time; 0: not seen yet. */
+	int64_t		 started_at, ended_at;
 	struct kpull	*pull;		/* pull.h; NULL: none was needed */
 	uint64_t	 refused_at;	/* not before: refused by the runtime */
 	uint64_t	 refused_ms;
@@ -193,6 +195,7 @@ struct kpod {
 	char		 refused[512];
 	uint64_t	 refused_at, refused_ms;	/* tried again */
 	int64_t		 start_s;
+	int64_t		 start_at;	/* the same in host time */
 	const struct pin_runtime_ops *rt;
 	void		*rt_self;
 	const char	*rt_name;
@@ -370,6 +373,9 @@ void	pod_look(struct kpod *);
 void	pod_say_runs(struct kpod *, const struct kcontainer *starting);
 int	pod_runs(struct kpod *, const char *name);	/* any thread */
 void	pod_remember(struct kpod *);
+/* A past time of day in host time, which does not jump when the clock is set.
+ * Negative if it was before the machine started. */
+int64_t	host_time_of(struct pin_host *, int64_t wall_ns);
 
 /* restart.c: what follows from an end. */
 int	container_restarts(const struct kpod *, const struct kcontainer *);

@@ -398,13 +398,15 @@ on_event(struct informer_user *u, const struct informer_event *ev)
 
 /* ---- lease ------------------------------------------------------- */
 
-/* By the clock on the wall: a machine that slept was silent, too. */
+/* By the clock on the wall: a machine that slept was silent, too. A clock that
+ * was set, in either direction, is handled in the same way. */
 static void
 renewed(struct knode *n)
 {
 	int64_t now_s = pin_host_wall(n->k->host) / NS;
+	int64_t passed_s = now_s - n->renewed_s;
 
-	if (n->renewed_s > 0 && now_s - n->renewed_s > KUBELET_SILENT_S) {
+	if (n->renewed_s > 0 && (passed_s < 0 || passed_s > KUBELET_SILENT_S)) {
 		n->was_silent = 1;
 		look_later(n, 0);
 	}

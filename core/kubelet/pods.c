@@ -315,13 +315,14 @@ orphans_done(struct pin_work *w)
 }
 
 /* While the node was silent a controller may have said that its pods are not
- * ready. */
+ * ready, and their tokens may no longer be valid. */
 void
 pods_tell_again(struct kubelet *k)
 {
 	struct kpod *pod;
 
 	for (pod = k->pods; pod != NULL; pod = pod->next) {
+		atomic_store(&pod->is_stale, 1);
 		atomic_store(&pod->tell_again, 1);
 		pods_kick(pod);
 	}

@@ -132,16 +132,12 @@ probes_go_on(struct kcare *care)
 void
 probes_begin(struct kcare *care, const struct kcontainer *c)
 {
-	struct pin_host *host = care->pod->k->host;
 	struct kprobe *startup = &care->probe[PROBE_STARTUP];
-	uint64_t now = pin_host_now(host);
-	int64_t age = pin_host_wall(host) - c->now.started_ns;
 	uint32_t i;
 
-	if (age < 0 || c->now.started_ns <= 0 || (uint64_t)age > now)
-		age = 0;
 	care->attempt = c->attempt + 1;
-	care->since_ns = now - (uint64_t)age;
+	care->since_ns = c->started_at > 0 ? (uint64_t)c->started_at :
+	    pin_host_now(care->pod->k->host);
 	care->is_older = care->since_ns < care->pod->k->born_ns;
 	for (i = 0; i < PROBE__COUNT; i++) {
 		struct kprobe *p = &care->probe[i];

@@ -18,6 +18,14 @@ member(const struct kpod *pod, const char *a, const char *b)
 	return (pin_obj_at(pod->obj, pin_obj_root(pod->obj), a, b, NULL));
 }
 
+int64_t
+host_time_of(struct pin_host *host, int64_t wall_ns)
+{
+	int64_t age = wall_ns > 0 ? pin_host_wall(host) - wall_ns : 0;
+
+	return ((int64_t)pin_host_now(host) - (age > 0 ? age : 0));
+}
+
 static struct kcontainer *
 by_name(struct kpod *pod, const char *name, size_t len)
 {
@@ -53,6 +61,8 @@ runs_one(void *arg, const struct pin_container_state *s)
 	c->attempt = attempt;
 	c->state = s->running ? KC_RUNNING : KC_EXITED;
 	c->now = *s;
+	if (s->running && c->started_at == 0)	/* by an earlier agent */
+		c->started_at = host_time_of(pod->k->host, s->started_ns);
 	snprintf(c->id, sizeof(c->id), "%s", s->id);
 	if (s->running)
 		c->waiting[0] = c->message[0] = '\0';

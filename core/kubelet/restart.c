@@ -90,12 +90,14 @@ backoff_next(uint64_t ms)
 int
 container_backed_off(struct kpod *pod, struct kcontainer *c)
 {
-	int64_t since = pin_host_wall(pod->k->host) - c->now.finished_ns;
-	uint64_t ms = since > 0 ? (uint64_t)(since / 1000000) : 0;
-	uint64_t s = c->backoff_ms / 1000;
+	int64_t now = (int64_t)pin_host_now(pod->k->host);
+	uint64_t s = c->backoff_ms / 1000, ms;
 	char text[512], wait[32];
 
-	if (c->now.finished_ns - c->now.started_ns >
+	if (c->ended_at == 0)
+		c->ended_at = now;
+	ms = (uint64_t)(now - c->ended_at) / MS_NS;
+	if (c->started_at != 0 && c->ended_at - c->started_at >
 	    (int64_t)(2 * KUBELET_BACKOFF_MAX_MS * MS_NS))
 		c->backoff_ms = 0;
 	if (ms >= c->backoff_ms)

@@ -252,6 +252,7 @@ meet(struct kpod *pod)
 		pod->net.size = sizeof(pod->net);
 		if (pod->start_s == 0)
 			pod->start_s = pin_host_wall(pod->k->host) / NS;
+		pod->start_at = host_time_of(pod->k->host, pod->start_s * NS);
 		return (PIN_OK);
 	}
 	fill_all(pod);
@@ -336,6 +337,8 @@ started(struct kpod *pod, struct kcontainer *c)
 	event_pod(pod, c->name, 0, "Created", "Container created");
 	event_pod(pod, c->name, 0, "Started", "Container started");
 	c->state = KC_RUNNING;
+	c->started_at = (int64_t)now(pod);
+	c->ended_at = 0;
 	c->end_at = c->termed_at = 0;
 	c->unhealthy = c->ready = c->started = 0;
 	c->refused_ms = 0;
@@ -350,6 +353,7 @@ not_started(struct kpod *pod, struct kcontainer *c, const struct pin_err *e)
 {
 	event_pod(pod, c->name, 1, "Failed", "Error: %s", e->text);
 	c->state = KC_EXITED;
+	c->started_at = c->ended_at = (int64_t)now(pod);
 	c->now = (struct pin_container_state){ .size = sizeof(c->now),
 	    .exit_code = 128 };
 	c->now.started_ns = c->now.finished_ns = pin_host_wall(pod->k->host);
@@ -628,7 +632,7 @@ check_deadline(struct kpod *pod)
 	if (!pin_obj_i64(pod->obj, member(pod, "spec",
 	    "activeDeadlineSeconds"), &s) || pod->failed[0] != '\0')
 		return;
-	left = pod->start_s + s - pin_host_wall(pod->k->host) / NS;
+	left = s - ((int64_t)now(pod) - pod->start_at) / NS;
 	if (left > 0) {
 		pod_wake_in(pod, (uint64_t)(left < 86400 ? left : 86400) *
 		    1000);

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "core/deadline.h"
+
 struct tasks {
 	struct pin_loop	*loop;
 	pthread_mutex_t	 lock;
@@ -34,18 +36,6 @@ task_done(struct pin_msg *msg)
 	t->done(t);
 }
 
-static void
-time_after(uint64_t ms, struct timespec *out)
-{
-	(void)clock_gettime(CLOCK_REALTIME, out);
-	out->tv_sec += (time_t)(ms / 1000);
-	out->tv_nsec += (long)(ms % 1000) * 1000000;
-	if (out->tv_nsec >= 1000000000) {
-		out->tv_nsec -= 1000000000;
-		out->tv_sec++;
-	}
-}
-
 /* Under the lock. NULL: this thread is not needed any more. */
 static struct task *
 task_take(struct tasks *ts)
@@ -54,7 +44,7 @@ task_take(struct tasks *ts)
 	struct pin_msg *msg;
 	int rc = 0;
 
-	time_after(TASKS_IDLE_MS, &until);
+	until = deadline_in_ms(TASKS_IDLE_MS);
 	ts->idle++;
 	while (ts->first == NULL && !ts->closing && rc != ETIMEDOUT)
 		rc = pthread_cond_timedwait(&ts->more, &ts->lock, &until);
@@ -122,8 +112,8 @@ tasks_open(struct pin_loop *loop)
 	ts->loop = loop;
 	ts->last = &ts->first;
 	(void)pthread_mutex_init(&ts->lock, NULL);
-	(void)pthread_cond_init(&ts->more, NULL);
-	(void)pthread_cond_init(&ts->fewer, NULL);
+	deadline_cond_init(&ts->more);
+	deadline_cond_init(&ts->fewer);
 	return (ts);
 }
 
@@ -162,7 +152,7 @@ tasks_close(struct tasks **out)
 	*out = NULL;
 	if (ts == NULL)
 		return (0);
-	time_after(TASKS_CLOSE_MS, &until);
+	until = deadline_in_ms(TASKS_CLOSE_MS);
 	(void)pthread_mutex_lock(&ts->lock);
 	ts->closing = 1;
 	(void)pthread_cond_broadcast(&ts->more);

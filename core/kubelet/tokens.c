@@ -28,7 +28,7 @@ struct token {
 	/* With the lock. */
 	char		*text;		/* NULL: none came */
 	char		*refusal;	/* NULL: it was not refused last */
-	int64_t		 refused_s;
+	int64_t		 refused_s;	/* in host time */
 	struct api_call	 call;		/* loop */
 	char		 account[256], audience[AUDIENCE_MAX];
 };
@@ -138,8 +138,9 @@ newest(struct token *t, const char *file)
 
 /* Seconds until it may be asked for again, and why it was refused. */
 static int64_t
-refused_for(struct token *t, int64_t now_s, struct pin_err *err)
+refused_for(struct token *t, struct pin_err *err)
 {
+	int64_t now_s = (int64_t)(pin_host_now(t->pod->k->host) / 1000000000);
 	int64_t s = 0;
 
 	pthread_mutex_lock(&t->pod->k->lock);
@@ -173,7 +174,7 @@ token_get(struct kpod *pod, pin_node at, const char *file, char **out,
 	}
 	wait_s = *out != NULL ? renewal_s(&l) - now_s : 0;
 	if (wait_s <= 0)
-		wait_s = refused_for(t, now_s, &refusal);
+		wait_s = refused_for(t, &refusal);
 	t->is_missed = wait_s == 0;
 	if (wait_s > 0)
 		pod_refresh_in(pod, (uint64_t)wait_s * 1000);
@@ -209,7 +210,7 @@ on_token(struct api_call *call, const struct api_answer *a)
 	pthread_mutex_lock(&pod->k->lock);
 	free(t->refusal);
 	t->refusal = refusal;
-	t->refused_s = pin_host_wall(pod->k->host) / 1000000000;
+	t->refused_s = (int64_t)(pin_host_now(pod->k->host) / 1000000000);
 	if (text != NULL) {
 		free(t->text);
 		t->text = text;

@@ -13,6 +13,7 @@
 #include <time.h>
 
 #include "core/client/informer.h"
+#include "core/deadline.h"
 #include "core/proxy/health.h"
 #include "core/proxy/state.h"
 
@@ -260,7 +261,7 @@ proxy_new(const struct proxy_opts *o)
 	p->state_arena = pin_arena_new(PROXY_STATE_BYTES_MAX);
 	PIN_ASSERT(p->state_arena != NULL);
 	PIN_ASSERT(pthread_mutex_init(&p->lock, NULL) == 0);
-	PIN_ASSERT(pthread_cond_init(&p->ended, NULL) == 0);
+	deadline_cond_init(&p->ended);
 	p->services = (struct informer_user){ .event = service_event,
 	    .synced = synced, .arg = p };
 	p->slices = (struct informer_user){ .event = slice_event,
@@ -346,13 +347,7 @@ wait_until(struct proxy *p, const uint32_t *what, uint32_t ms)
 	struct timespec until;
 	int rc = 0, is_so;
 
-	(void)clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += ms / 1000;
-	until.tv_nsec += (long)(ms % 1000) * 1000000L;
-	if (until.tv_nsec >= 1000000000L) {
-		until.tv_sec++;
-		until.tv_nsec -= 1000000000L;
-	}
+	until = deadline_in_ms(ms);
 	(void)pthread_mutex_lock(&p->lock);
 	while (!*what && rc == 0)
 		rc = pthread_cond_timedwait(&p->ended, &p->lock, &until);

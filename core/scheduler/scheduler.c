@@ -12,6 +12,7 @@
 
 #include "core/board.h"
 #include "core/client/recorder.h"
+#include "core/deadline.h"
 
 /* ---- deciding ---------------------------------------------------------- */
 
@@ -285,7 +286,7 @@ scheduler_open(struct pin_host *host, struct pin_plugins *plugins,
 	sc->host = host;
 	sc->plugins = plugins;
 	PIN_ASSERT(pthread_mutex_init(&sc->lock, NULL) == 0);
-	PIN_ASSERT(pthread_cond_init(&sc->ended, NULL) == 0);
+	deadline_cond_init(&sc->ended);
 	*out = sc;
 	rc = pin_loop_open(host, "scheduler", &sc->loop, err);
 	if (rc == PIN_OK) {
@@ -339,8 +340,7 @@ wait_gone(struct scheduler *sc)
 	struct timespec until;
 	int rc = 0, gone;
 
-	(void)clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += SCHED_CLOSE_MAX_S;
+	until = deadline_in_s(SCHED_CLOSE_MAX_S);
 	(void)pthread_mutex_lock(&sc->lock);
 	while (!sc->gone && rc == 0)
 		rc = pthread_cond_timedwait(&sc->ended, &sc->lock, &until);

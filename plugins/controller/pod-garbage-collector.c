@@ -75,9 +75,8 @@ gc_open(struct pin_env *env, const struct pin_conf *conf, void **self,
 {
 	struct gc *gc = pin_xcalloc(1, sizeof(*gc));
 
-	(void)env;
 	(void)err;
-	gc->gone = since_new();
+	gc->gone = since_new(pin_env_host(env));
 	gc->gone_s = pin_conf_int(conf, "node-gone") / 1000;
 	gc->finished_max = pin_conf_int(conf, "finished-max");
 	*self = gc;

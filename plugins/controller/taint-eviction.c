@@ -45,10 +45,9 @@ static int
 eviction_open(struct pin_env *env, const struct pin_conf *conf, void **self,
     struct pin_err *err)
 {
-	(void)env;
 	(void)conf;
 	(void)err;
-	*self = since_new();
+	*self = since_new(pin_env_host(env));
 	return (PIN_OK);
 }
 

@@ -11,6 +11,7 @@
 
 #define DAY_S		86400
 #define CLOCK_SKEW_S	300
+#define LONG_LIFE_S	(INT64_C(90) * DAY_S)
 #define DUE_FROM	70		/* percent of its life, then it is */
 #define DUE_TO		90		/* replaced */
 #define SPKI_MAX	1024
@@ -102,14 +103,16 @@ tls_cert_end(const char *pem)
 
 /* ---- making --------------------------------------------------------- */
 
-/* A clock may be behind ours: valid from a little earlier on, but no more than
- * a tenth of its life. */
+/* Valid from a little earlier on, as a clock may be behind ours. With a long
+ * life that is a day: a new machine's clock is often wrong by a time zone, and
+ * setting it back must not lock the cluster out of itself. */
 static void
 set_times(struct issue *i, const struct tls_cert_spec *s, int64_t now)
 {
 	int64_t life = s->seconds > 0 ? s->seconds : (int64_t)s->days * DAY_S;
 
-	i->from_s = now - tls_cert_backdate(life);
+	i->from_s = now - (life >= LONG_LIFE_S ? DAY_S :
+	    tls_cert_backdate(life));
 	i->to_s = now + life;
 }
 

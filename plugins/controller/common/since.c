@@ -8,11 +8,12 @@
 #include <string.h>
 
 #define SLOTS_FIRST	64
+#define NS		INT64_C(1000000000)
 
 struct fact {
 	struct fact	*next;
 	uint64_t	 hash, state;	/* of its name, and of what it is */
-	int64_t		 from;
+	int64_t		 from;		/* as if the clock was never set */
 	size_t		 len;
 	char		 what[];
 };
@@ -20,6 +21,8 @@ struct fact {
 struct since {
 	struct fact	**slots;
 	size_t		 nslots, nfacts;
+	struct pin_host	*host;
+	int64_t		 first_offset_ns;
 };
 
 /* FNV-1a */
@@ -34,11 +37,28 @@ hash_of(struct pin_str s)
 	return (h ^ h >> 32);
 }
 
+static int64_t
+clock_offset_ns(struct pin_host *host)
+{
+	return (pin_host_wall(host) - (int64_t)pin_host_now(host));
+}
+
+/* How far the clock has been set since the table was made, rounded. */
+static int64_t
+clock_steps_s(const struct since *s)
+{
+	int64_t ns = clock_offset_ns(s->host) - s->first_offset_ns;
+
+	return ((ns < 0 ? ns - NS / 2 : ns + NS / 2) / NS);
+}
+
 struct since *
-since_new(void)
+since_new(struct pin_host *host)
 {
 	struct since *s = pin_xcalloc(1, sizeof(*s));
 
+	s->host = host;
+	s->first_offset_ns = clock_offset_ns(host);
 	s->nslots = SLOTS_FIRST;
 	s->slots = pin_xcalloc(s->nslots, sizeof(struct fact *));
 	return (s);
@@ -99,6 +119,7 @@ int64_t
 since(struct since *s, struct pin_str what, struct pin_str state, int64_t now)
 {
 	uint64_t hash = hash_of(what), is = hash_of(state);
+	int64_t steps = clock_steps_s(s);
 	struct fact **at, *f;
 
 	make_room(s);
@@ -111,14 +132,14 @@ since(struct since *s, struct pin_str what, struct pin_str state, int64_t now)
 		if (what.len > 0)
 			memcpy(f->what, what.p, what.len);
 		f->state = is;
-		f->from = now;
+		f->from = now - steps;
 		*at = f;
 		s->nfacts++;
 	} else if (f->state != is) {
 		f->state = is;
-		f->from = now;
+		f->from = now - steps;
 	}
-	return (f->from);
+	return (f->from + steps);
 }
 
 void

@@ -12,10 +12,11 @@
 
 struct since;
 
-struct since *since_new(void);
+struct since *since_new(struct pin_host *);
 void	since_free(PIN_OWN struct since **);
 /* Since when `what` has this state, UNIX seconds: now, when it has not been
- * asked for, or had another. */
+ * asked for, or had another. When the clock is set the answer moves with it, so
+ * that the age stays the same. */
 int64_t	since(struct since *, struct pin_str what, struct pin_str state,
 	    int64_t now);
 void	since_forget(struct since *, struct pin_str what);

@@ -59,9 +59,8 @@ lifecycle_open(struct pin_env *env, const struct pin_conf *conf, void **self,
 {
 	struct lifecycle *lc = pin_xcalloc(1, sizeof(*lc));
 
-	(void)env;
 	(void)err;
-	lc->heard = since_new();
+	lc->heard = since_new(pin_env_host(env));
 	lc->grace_s = pin_conf_int(conf, "grace") / 1000;
 	lc->startup_s = pin_conf_int(conf, "startup-grace") / 1000;
 	lc->evict_s = pin_conf_int(conf, "eviction-interval") / 1000;

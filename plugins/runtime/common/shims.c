@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "core/deadline.h"
 #include "core/image/image.h"
 #include "core/loader/loader.h"
 #include "core/shim/shim.h"
@@ -32,7 +33,7 @@ shims_open(struct shims *p, struct pin_env *env, const char *root,
 	else
 		rc = pin_exe_path(NULL, &p->shim, err);
 	pthread_mutex_init(&p->lock, NULL);
-	pthread_cond_init(&p->ended, NULL);
+	deadline_cond_init(&p->ended);
 	return (rc == PIN_OK ? shims_watch_start(p, err) : rc);
 }
 
@@ -189,8 +190,7 @@ shims_forget(struct shims *p, const char *id, struct pin_err *err)
 	struct timespec until;
 
 	(void)shims_signal(p, id, SIGKILL, NULL);
-	clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += SHIMS_END_MS / 1000;
+	until = deadline_in_ms(SHIMS_END_MS);
 	pthread_mutex_lock(&p->lock);
 	while ((one = find_one(p, id)) != NULL && one->life >= 0)
 		if (pthread_cond_timedwait(&p->ended, &p->lock, &until) != 0)
