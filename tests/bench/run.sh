@@ -7,7 +7,7 @@
 # figure: ours, the peer's, how many times better ours is, floor, aim, verdict.
 # usage: run.sh [BUILD]     SECONDS_EACH=5 ROUNDS=3 CONF=conf/pintle.conf
 #	BENCH="start idle create get list watch pods grow streams services
-#	    dns proxy node programs"
+#	    dns proxy node podstart programs"
 #	KUBE_APISERVER=FILE ETCD=FILE: the reference; else from PATH; "": none
 # Needs curl, wrk, nginx, kubectl, dnsperf, unbound, haproxy; says what it
 # skips. How to read it, and what the reference is given: docs/performance.md.
@@ -201,6 +201,15 @@ load_dns() { in_own_network dns; }
 load_proxy() { in_own_network proxy; }
 load_node() { in_own_network node; }
 
+# One run measures both, in turns.
+load_podstart() {
+	if [ "$target" = pintle ]; then
+		(cd "$ROOT" && PIN_BUILD=$B sh tests/bench/podstart.sh) \
+		    > "$W/podstart" || return 1
+	fi
+	sed -n "s/^$target //p" "$W/podstart"
+}
+
 load_programs() {
 	if [ "$target" = core ]; then
 		hash=$("$B/tests/bench/hash")
@@ -228,7 +237,8 @@ lacks() {	# LOAD
 		command -v wrk > /dev/null || echo 'no wrk' ;;
 	dns)	lacks_for_network dnsperf ;;
 	proxy)	lacks_for_network wrk nginx ;;
-	node)	lacks_for_network crun ;;
+	node | podstart)
+		lacks_for_network crun ;;
 	services)
 		command -v nft > /dev/null || echo 'no nft'
 		unshare -n true 2> /dev/null || echo 'needs root on Linux' ;;

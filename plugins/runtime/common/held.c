@@ -5,22 +5,34 @@
  * Work pool. Contract: pod.h. */
 #include "pod.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "core/files.h"
+
+/* Not synced: the container does not survive a power cut either, and a file
+ * that is empty afterwards counts as missing. */
 int
 runtime_note(const struct shims *p, const char *id, const char *file,
     const char *text, struct pin_err *err)
 {
 	char path[SHIMS_PATH_MAX];
+	int fd, rc = PIN_OK;
 
 	if (shims_path(p, path, id, file) != PIN_OK)
 		return (pin_err_set(err, PIN_EINVAL, "container id \"%s\"",
 		    id));
-	return (pin_path_replace(pin_env_host(p->env), path, text,
-	    strlen(text), PIN_FILE_PRIVATE, err));
+	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0 || files_write(fd, text, strlen(text)) != 0)
+		rc = pin_err_os(err, PIN_EIO, errno, "%s", path);
+	if (fd >= 0)
+		close(fd);
+	return (rc);
 }
 
 /* The note first: what it names may be released though it is not held. */

@@ -75,7 +75,7 @@ void	runtime_image_release(const struct shims *, const char *id);
 int	runtime_note_stop(const struct shims *, const char *id, int signal,
 	    struct pin_err *);
 int	runtime_signal(const struct shims *, const char *id, int signal);
-/* A small file in ROOT/ID that remove reads. */
+/* Writes a file in ROOT/ID, before the container is started. */
 int	runtime_note(const struct shims *, const char *id, const char *file,
 	    const char *text, struct pin_err *);
 

@@ -160,7 +160,6 @@ put_process(const struct oci_start *s, struct pin_out *out)
 int
 oci_bundle(const struct oci_start *s, const char *dir, struct pin_err *err)
 {
-	char path[OCI_PATH_MAX];
 	struct pin_out out;
 	int rc;
 
@@ -176,13 +175,13 @@ oci_bundle(const struct oci_start *s, const char *dir, struct pin_err *err)
 	}
 	rc = oci_os_config(s, dir, &out, err);
 	pin_out_cstr(&out, "}\n");
-	snprintf(path, sizeof(path), "%s/config.json", dir);
+	pin_out_char(&out, '\0');
 	if (rc == PIN_OK && out.failed != PIN_OK)
 		rc = pin_err_set(err, out.failed, "command and environment "
 		    "are too long");
 	if (rc == PIN_OK)
-		rc = pin_path_replace(pin_env_host(s->o->env), path, out.p,
-		    out.len, PIN_FILE_PRIVATE, err);
+		rc = runtime_note(&s->o->shims, s->c->id, "config.json", out.p,
+		    err);
 	pin_out_fini(&out);
 	return (rc);
 }
