@@ -173,12 +173,14 @@ check_terminal(const struct runkit *k)
 {
 	CASE("%s: a terminal, with a size that changes", k->who) {
 		/* Waits without children: dash loses a signal as it forks. */
-		CHECK_INT(begin(k, "trap 'echo changed; exit 4' WINCH; "
+		CHECK_INT(begin(k, "read x; trap 'echo changed; exit 4' WINCH; "
 		    "test -t 0 && test -t 1 && test -t 2 && : < /dev/tty && "
 		    "echo terminal; while :; do read x; done",
 		    PIN_SESSION_IN | PIN_SESSION_OUT | PIN_SESSION_ERR |
 		    PIN_SESSION_TERMINAL), PIN_OK);
 		CHECK_INT(s.err, -1);
+		/* Under crun the first size is a change too; it is set now. */
+		CHECK_INT((long)write(s.in, "\n", 1), 1);
 		CHECK(says(s.out, "terminal\r\n"));
 		CHECK_INT((long)write(s.resize, "40 120\n", 7), 7);
 		CHECK(says(s.out, "changed\r\n"));
