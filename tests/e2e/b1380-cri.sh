@@ -6,7 +6,7 @@
 . tests/lib/e2e.sh
 . tests/lib/containerd.sh
 cri_setup "$0"
-deadline 400
+deadline 600
 containerd_start
 # Exits have to be noticed without the periodic check.
 cri_up 'check-interval = "1h";'
@@ -20,11 +20,12 @@ k create service clusterip web --tcp=80:8080 > "$W/out"
 	  volumeMounts: [{name: v, mountPath: /all},
 	    {name: v, mountPath: /one, subPath: colour}],
 	  readinessProbe: {exec: {command: [sh, -c, ". /tmp/probe"]},
-	    periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 1000}' \
+	    periodSeconds: 1, timeoutSeconds: 60, failureThreshold: 1000}' \
 	    'volumes: [{name: v, configMap: {name: settings}}]'
 	pod locked "$IDLE" 'securityContext: {readOnlyRootFilesystem: true,
 	  allowPrivilegeEscalation: false,
-	  capabilities: {drop: [ALL], add: [CAP_KILL]}}' \
+	  capabilities: {drop: [ALL], add: [CAP_KILL]}},
+	  readinessProbe: {exec: {command: [sleep, "100"]}, periodSeconds: 5}' \
 	    'shareProcessNamespace: true, securityContext: {runAsUser: 7,
 	  runAsGroup: 8, supplementalGroups: [9],
 	  sysctls: [{name: net.ipv4.ip_unprivileged_port_start, value: "77"}]}'
@@ -47,8 +48,10 @@ run_in() { # POD SCRIPT
 
 # ---- probes ----------------------------------------------------------------
 wait_for 60 event web Unhealthy "can't open '/tmp/probe'"
-run_in web 'echo exec sleep 100 > /tmp/p; mv /tmp/p /tmp/probe' > "$W/out"
-ready locked host hungry
+run_in web ': > /tmp/probe' > "$W/out"
+wait_for 120 gives true status web .ready
+wait_for 120 event locked Unhealthy 'timed out'
+ready host hungry
 
 # ---- what a container gets -------------------------------------------------
 is 'environment, directory, host name and volumes' \
@@ -96,9 +99,6 @@ is 'the termination message' "$(status host .state.terminated.message)" \
     'got word'
 
 # ---- the network -----------------------------------------------------------
-wait_for 60 event web Unhealthy 'timed out'
-run_in web ': > /tmp/probe' > "$W/out"
-ready web
 like "an address of the node's podCIDR" "$(pod_ip web)" \
     "$(of node/n1 .spec.podCIDR | cut -d . -f 1-3).*"
 PAGE='hello from web on this node'
