@@ -318,8 +318,8 @@ typedef int pin_runtime_sandbox_fn(void *self, const struct pin_sandbox *,
  * again after these have been removed, and then leaves nothing. */
 typedef int pin_runtime_sandbox_end_fn(void *self, const char *pod_uid,
     struct pin_err *);
-/* As a network's `known`: sandboxes of other pods are removed. Repeated until it
- * succeeds. */
+/* As a network's `known`: sandboxes of other pods are removed. Repeated until
+ * it succeeds. */
 typedef int pin_runtime_known_fn(void *self, const char *const *uids,
     uint32_t n, struct pin_err *);
 

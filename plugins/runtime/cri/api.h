@@ -39,7 +39,7 @@ enum {
 };
 
 /* Protocol */
-enum { PROTOCOL_TCP = 0, PROTOCOL_UDP = 1, PROTOCOL_SCTP = 2 };
+enum { PROTOCOL_UDP = 1, PROTOCOL_SCTP = 2 };
 
 /* LinuxPodSandboxConfig */
 enum { POD_CGROUP_PARENT = 1, POD_SECURITY = 2, POD_SYSCTLS = 3 };
@@ -72,7 +72,7 @@ enum { SANDBOX_NETWORK = 5 };
 enum { NETWORK_IP = 1, NETWORK_MORE_IPS = 2 };
 
 /* CreateContainerRequest */
-enum { CREATE_SANDBOX = 1, CREATE_CONFIG = 2, CREATE_SANDBOX_CONFIG = 3 };
+enum { CREATE_CONFIG = 2, CREATE_SANDBOX_CONFIG = 3 };
 
 /* ContainerConfig */
 enum {
@@ -105,12 +105,9 @@ enum { LINUX_RESOURCES = 1, LINUX_SECURITY = 2 };
 enum {
 	RESOURCE_PERIOD = 1, RESOURCE_QUOTA = 2, RESOURCE_SHARES = 3,
 	RESOURCE_MEMORY = 4, RESOURCE_OOM_SCORE = 5, RESOURCE_CPUS = 6,
-	RESOURCE_MEMORY_NODES = 7, RESOURCE_HUGEPAGES = 8,
+	RESOURCE_MEMORY_NODES = 7,
 	RESOURCE_UNIFIED = 9, RESOURCE_MEMORY_AND_SWAP = 10
 };
-
-/* HugepageLimit */
-enum { HUGEPAGE_SIZE = 1, HUGEPAGE_LIMIT = 2 };
 
 /* LinuxContainerSecurityContext */
 enum {

@@ -34,6 +34,7 @@ static const struct pin_runtime_ops cri_ops = {
 	.known = cri_known,
 	.images = cri_images,
 	.collect = cri_collect,
+	.set_cpus = cri_set_cpus,
 };
 
 static const struct pin_option cri_options[] = {

@@ -199,6 +199,7 @@ int	cri_put_security(const struct cri_start *, struct pin_out *,
 void	cri_put_resources(const struct cri_start *, struct pin_out *);
 void	cri_put_strings(struct pin_out *, uint32_t number, const char *const *);
 pin_runtime_update_fn cri_update;
+pin_runtime_set_cpus_fn cri_set_cpus;
 pin_runtime_stats_fn cri_stats;
 
 /* ---- refuse.c: PIN_EINVALID names the field --------------------------- */

@@ -77,6 +77,10 @@ put_limits(const struct pin_container_limits *l, uint64_t none,
 	wire_put_number(out, RESOURCE_QUOTA, quota);
 	wire_put_number(out, RESOURCE_SHARES, shares);
 	wire_put_number(out, RESOURCE_MEMORY, memory);
+	/* Left out, the sum equals the memory limit: no swap. */
+	if (l->memory > 0 && l->swap > 0)
+		wire_put_number(out, RESOURCE_MEMORY_AND_SWAP,
+		    memory + (uint64_t)l->swap);
 }
 
 void
@@ -87,10 +91,13 @@ cri_put_resources(const struct cri_start *s, struct pin_out *out)
 		.cpu_milli = c->cpu_milli,
 		.memory = c->memory,
 		.cpu_request = c->cpu_request,
+		.swap = c->swap,
 	};
 
 	put_limits(&limits, 0, out);
 	wire_put_number(out, RESOURCE_OOM_SCORE, (uint64_t)c->oom_score);
+	wire_put_text(out, RESOURCE_CPUS, pin_str(c->cpus));
+	wire_put_text(out, RESOURCE_MEMORY_NODES, pin_str(c->memory_nodes));
 	if (s->cri->cgroups.kind == CGROUP_V2)
 		wire_put_entry(out, RESOURCE_UNIFIED,
 		    PIN_STR("memory.oom.group"), PIN_STR("1"));
@@ -135,5 +142,15 @@ cri_update(void *self, const char *id, const struct pin_container_limits *l,
 		    (long long)now.working_set, (long long)l->memory));
 	pin_out_init(&resources, NULL, CRI_MESSAGE_MAX);
 	put_limits(l, NO_LIMIT, &resources);
+	return (send_update(self, id, &resources, err));
+}
+
+int
+cri_set_cpus(void *self, const char *id, const char *cpus, struct pin_err *err)
+{
+	struct pin_out resources;
+
+	pin_out_init(&resources, NULL, CRI_MESSAGE_MAX);
+	wire_put_text(&resources, RESOURCE_CPUS, pin_str(cpus));
 	return (send_update(self, id, &resources, err));
 }
