@@ -19,7 +19,7 @@ struct pin__real_loop {
 
 	/* Written by any thread. */
 	struct pin_msg *_Atomic	 posted;	/* newest first */
-	_Atomic int		 sleeping;	/* 1: wake it by async */
+	_Atomic int		 sleeping;	/* 1: a poster wakes it */
 	_Atomic int		 stop;
 	_Atomic uint32_t	 posters;	/* inside post or stop */
 
@@ -30,7 +30,8 @@ struct pin__real_loop {
 	struct pin__real_sock	*dirty;		/* interest to be applied */
 	uint64_t		 armed_ns;	/* the uv timer; PIN__NEVER */
 	uv_loop_t		 uv;
-	uv_async_t		 wake;
+	uv_poll_t		 wake;
+	uv_file			 wake_pipe[2];
 	uv_timer_t		 timer;
 
 	pthread_t		 thread;

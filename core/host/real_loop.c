@@ -28,7 +28,11 @@
  * did: the loop sets `sleeping`, then looks at the queue; a poster pushes,
  * then looks at `sleeping`; both orders are total (seq_cst), so one of them
  * sees the other. Only the poster that turns `sleeping` to 0 pays for the
- * system call. */
+ * system call.
+ *
+ * The wake-up is a byte in a pipe. With uv_async_t, libuv up to 1.44 makes the
+ * woken thread spin until the sender has returned, and the sender is often the
+ * very thread it has just preempted. */
 
 static struct pin__real_loop *
 real(struct pin_loop *l)
@@ -39,9 +43,12 @@ real(struct pin_loop *l)
 static void
 wake_up(struct pin__real_loop *l)
 {
-	if (atomic_load(&l->sleeping) != 0 &&
-	    atomic_exchange(&l->sleeping, 0) != 0)
-		(void)uv_async_send(&l->wake);
+	if (atomic_load(&l->sleeping) == 0 ||
+	    atomic_exchange(&l->sleeping, 0) == 0)
+		return;
+	/* A full pipe wakes the loop just as well. */
+	while (write(l->wake_pipe[1], "", 1) < 0 && errno == EINTR)
+		;
 }
 
 void
@@ -117,9 +124,41 @@ turn(struct pin__real_loop *l)
 }
 
 static void
-on_wake(uv_async_t *h)
+on_wake(uv_poll_t *h, int status, int events)
 {
-	pin__real_awake(h->data);
+	struct pin__real_loop *l = h->data;
+	char bytes[16];
+
+	(void)status;
+	(void)events;
+	pin__real_awake(l);
+	while (read(l->wake_pipe[0], bytes, sizeof(bytes)) < 0 &&
+	    errno == EINTR)
+		;
+}
+
+static void
+wake_pipe_close(struct pin__real_loop *l)
+{
+	(void)close(l->wake_pipe[0]);
+	(void)close(l->wake_pipe[1]);
+}
+
+/* Returns 0 or an error of libuv. */
+static int
+wake_pipe_open(struct pin__real_loop *l)
+{
+	int rc = uv_pipe(l->wake_pipe, UV_NONBLOCK_PIPE, UV_NONBLOCK_PIPE);
+
+	if (rc != 0)
+		return (rc);
+	rc = uv_poll_init(&l->uv, &l->wake, l->wake_pipe[0]);
+	if (rc != 0) {
+		wake_pipe_close(l);
+		return (rc);
+	}
+	(void)uv_poll_start(&l->wake, UV_READABLE, on_wake);
+	return (0);
 }
 
 /* Stopping the uv loop makes this uv_run return without waiting, whether
@@ -219,7 +258,7 @@ real_loop_open(struct pin_host *h, struct pin_loop **out, struct pin_err *err)
 		return (pin_err_set(err, PIN_EIO, "event loop: %s",
 		    uv_strerror(rc)));
 	}
-	rc = uv_async_init(&l->uv, &l->wake, on_wake);
+	rc = wake_pipe_open(l);
 	if (rc != 0) {
 		(void)uv_loop_close(&l->uv);
 		free(l);
@@ -331,6 +370,7 @@ real_loop_close(struct pin_loop *base)
 		;
 	i = (uint32_t)uv_loop_close(&l->uv);
 	PIN_ASSERT(i == 0);
+	wake_pipe_close(l);
 	pin__loop_current = NULL;
 	base->magic = 0;
 	free(l);
