@@ -43,7 +43,7 @@ append(struct check *c, const char *p, size_t len)
 }
 
 /* Appends and gives the length to go back to. */
-static uint32_t
+static inline uint32_t
 enter(struct check *c, const char *before, const char *p, size_t len,
     const char *after)
 {
@@ -291,17 +291,26 @@ check_member(struct check *c, struct pin_type t,
 struct members {
 	const struct pin_obj *o;
 	pin_node	 at, next;
+	struct pin_str	 key;		/* of next */
 	int		 is_ordered;
 };
 
-static int
+static void
+members_move(struct members *m, pin_node next)
+{
+	m->next = next;
+	if (next != 0)
+		m->key = pin_obj_key(m->o, next);
+}
+
+static inline int
 is_member(const struct members *m, struct pin_type t,
     const struct pin_field_row *f)
 {
-	struct pin_str key = pin_obj_key(m->o, m->next);
-
-	return (m->next != 0 && key.len == f->name_len && memcmp(key.p,
-	    pin_schema_str(t.schema, f->name), key.len) == 0);
+	if (m->next == 0 || m->key.len != f->name_len)
+		return (0);
+	return (memcmp(m->key.p, pin_schema_str(t.schema, f->name),
+	    f->name_len) == 0);
 }
 
 static void
@@ -312,16 +321,17 @@ members_begin(struct members *m, const struct pin_obj *o, pin_node at,
 	pin_node first = at != 0 ? pin_obj_first(o, at) : 0;
 	uint32_t i;
 
-	*m = (struct members){ .o = o, .at = at, .next = first };
+	*m = (struct members){ .o = o, .at = at };
+	members_move(m, first);
 	for (i = 0; i < t.row->nfields && m->next != 0; i++, f++)
 		if (is_member(m, t, f))
-			m->next = pin_obj_next(o, m->next);
+			members_move(m, pin_obj_next(o, m->next));
 	m->is_ordered = m->next == 0;
-	m->next = first;
+	members_move(m, first);
 }
 
 /* Rows are asked for one after another. 0: there is no such member. */
-static pin_node
+static inline pin_node
 members_take(struct members *m, struct pin_type t,
     const struct pin_field_row *f)
 {
@@ -334,7 +344,7 @@ members_take(struct members *m, struct pin_type t,
 		    f->name), f->name_len));
 	if (!is_member(m, t, f))
 		return (0);
-	m->next = pin_obj_next(m->o, n);
+	members_move(m, pin_obj_next(m->o, n));
 	return (n);
 }
 

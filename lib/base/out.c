@@ -64,8 +64,9 @@ grow(struct pin_out *o, size_t len)
 	return (1);
 }
 
-void *
-pin_out_room(struct pin_out *o, size_t len)
+/* Kept out of line, so that the usual case saves no registers. */
+static __attribute__((noinline)) void *
+room_after_growing(struct pin_out *o, size_t len)
 {
 	char *p;
 
@@ -83,6 +84,23 @@ pin_out_room(struct pin_out *o, size_t len)
 	return (p);
 }
 
+static inline void *
+room(struct pin_out *o, size_t len)
+{
+	size_t used = o->len;
+
+	if (o->failed != PIN_OK || len >= o->cap - used || len > o->max - used)
+		return (room_after_growing(o, len));
+	o->len = used + len;
+	return (o->p + used);
+}
+
+void *
+pin_out_room(struct pin_out *o, size_t len)
+{
+	return (room(o, len));
+}
+
 void
 pin_out_put(struct pin_out *o, const void *bytes, size_t len)
 {
@@ -90,7 +108,7 @@ pin_out_put(struct pin_out *o, const void *bytes, size_t len)
 
 	if (len == 0)
 		return;
-	p = pin_out_room(o, len);
+	p = room(o, len);
 	if (p != NULL)
 		memcpy(p, bytes, len);
 }
@@ -110,7 +128,7 @@ pin_out_cstr(struct pin_out *o, const char *s)
 void
 pin_out_char(struct pin_out *o, char c)
 {
-	char *p = pin_out_room(o, 1);
+	char *p = room(o, 1);
 
 	if (p != NULL)
 		*p = c;

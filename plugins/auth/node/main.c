@@ -59,20 +59,24 @@ const struct pin_plugin pin_plugin = {
 
 /* ---- life ----------------------------------------------------------- */
 
+/* Capitals are rare in an object, so the search jumps from one to the next. */
 static int
 holds(const struct pin_buf *b, const char *text)
 {
-	const char *p = (const char *)b->data;
-	size_t len = strlen(text), at = len;
+	const char *start = (const char *)b->data, *end = start + b->len;
+	size_t len = strlen(text);
+	size_t anchor = strspn(text, "abcdefghijklmnopqrstuvwxyz") % len;
 
-	/* A byte that is not in the text ends no place where it may begin. */
-	while (at <= b->len)
-		if (p[at - 1] == '\0' || strchr(text, p[at - 1]) == NULL)
-			at += len;
-		else if (memcmp(p + at - len, text, len) == 0)
+	while ((size_t)(end - start) >= len) {
+		size_t places = (size_t)(end - start) - len + 1;
+		const char *hit = memchr(start + anchor, text[anchor], places);
+
+		if (hit == NULL)
+			return (0);
+		if (memcmp(hit - anchor, text, len) == 0)
 			return (1);
-		else
-			at++;
+		start = hit - anchor + 1;
+	}
 	return (0);
 }
 
