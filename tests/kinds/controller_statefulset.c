@@ -126,12 +126,14 @@ test_order(void)
 		CHECK(has_pod("s-0") && !has_pod("s-1"));
 		ctl_close(&c);
 	}
-	CASE("also when it is not well itself") {
+	CASE("an unavailable pod goes only when those below are available") {
 		begin("");
 		settle();
 		status("s-1", "{\"phase\":\"Pending\"}");
 		status("s-2", "{\"phase\":\"Pending\"}");
 		change("{\"replicas\":0}");
+		CHECK_INT(ctl_count(ctl_do(&c, "a", "s"), "delete " PODS), 0);
+		ready("s-1");
 		p = ctl_do(&c, "a", "s");
 		CHECK(HAS(p, "delete " PODS "/s-2"));
 		CHECK_INT(ctl_count(p, "delete " PODS), 1);

@@ -87,9 +87,21 @@ keep_members(struct sts *s, uint32_t first, uint32_t *at)
 
 /* ---- those that are too many -------------------------------------------- */
 
-/* The highest first; in order, each when the one before it is gone. Upstream
- * waits for those that are not well, and sometimes for ever: what shall go
- * need not get well. 1: none is left. */
+/* Of several unavailable pods only the lowest may be removed: a set that has
+ * lost more than one member may need all of them to recover. */
+static int
+must_recover_first(struct sts *s, uint32_t index)
+{
+	if (pod_is_available(s, s->pod[index].o))
+		return (0);
+	for (uint32_t lower = 0; lower < index; lower++)
+		if (!pod_is_available(s, s->pod[lower].o))
+			return (1);
+	return (0);
+}
+
+/* The highest first; in order, each when the one before it is gone.
+ * 1: none is left. */
 static int
 end_surplus(struct sts *s, uint32_t from, uint32_t to)
 {
@@ -99,6 +111,8 @@ end_surplus(struct sts *s, uint32_t from, uint32_t to)
 	for (i = s->npods; i > 0 && !is_full(s); i--) {
 		if (i - 1 >= from && i - 1 < to)
 			continue;
+		if (s->ordered && must_recover_first(s, i - 1))
+			return (0);
 		m = &s->pod[i - 1];
 		if (!meta_deleted(m->o)) {
 			(void)settle_claims(s, m->o, m->ordinal);
