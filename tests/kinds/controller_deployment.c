@@ -79,6 +79,26 @@ test_refused(void)
 }
 
 static void
+test_large_revision(void)
+{
+	CASE("a revision of 19 digits is counted on") {
+		begin();
+		ctl_put(&c, "apps/replicasets", "{\"metadata\":{"
+		    "\"name\":\"old\",\"namespace\":\"a\","
+		    "\"labels\":{\"app\":\"d\"},\"annotations\":{"
+		    "\"deployment.kubernetes.io/revision\":"
+		    "\"4000000000000000041\"}},"
+		    "\"spec\":{\"replicas\":0,\"template\":{}}}");
+		(void)ctl_settle(&c, "a", "d");
+		char *json = ctl_get(&c, "apps/deployments", "a", "d");
+
+		CHECK(HAS(json, "revision\":\"4000000000000000042\""));
+		free(json);
+		ctl_close(&c);
+	}
+}
+
+static void
 test_collision(void)
 {
 	char one[64], two[64], *json;
@@ -153,6 +173,7 @@ main(void)
 {
 	test_refused();
 	test_collision();
+	test_large_revision();
 	test_conditions();
 	return (tap_done());
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/apiserver/verbs/meta.h"
+#include "lib/base/counter.h"
 
 static pin_node
 ensure(struct pin_obj *o, pin_node parent, const char *key)
@@ -150,12 +151,8 @@ daemonset_update(struct request *r)
 	struct pin_str s = pin_obj_str(r->old, pin_obj_at(r->old,
 	    pin_obj_root(r->old), "metadata", "annotations", GENERATION,
 	    NULL));
-	int64_t n = 0;
-	size_t i;
+	int64_t n = counter_parse(s);
 
-	for (i = 0; i < s.len && i < 18 && s.p[i] >= '0' && s.p[i] <= '9';
-	    i++)
-		n = n * 10 + (s.p[i] - '0');
 	put_generation(r->obj, n + !pin_obj_equal(r->obj, now, r->old, was));
 	return (PIN_OK);
 }

@@ -11,6 +11,7 @@
 #include <pintle/labels.h>
 
 #include "deployment.h"
+#include "lib/base/counter.h"
 
 static pin_controller_reconcile_fn deploy_reconcile;
 static pin_controller_map_fn deploy_map_set, deploy_map_pod;
@@ -94,12 +95,8 @@ int64_t
 annotation_int(const struct pin_obj *o, const char *key)
 {
 	struct pin_str s = annotation(o, key);
-	int64_t v = 0;
-	size_t i;
 
-	for (i = 0; i < s.len && i < 18 && s.p[i] >= '0' && s.p[i] <= '9'; i++)
-		v = v * 10 + (s.p[i] - '0');
-	return (s.len > 0 ? v : -1);
+	return (s.len > 0 ? counter_parse(s) : -1);
 }
 
 static int64_t
