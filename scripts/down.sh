@@ -82,10 +82,13 @@ for dir in "$data"/run/*/*/ "$data"/node?/run/*/*/; do
 	dir=${dir%/}
 	[ "$(id -u)" = 0 ] && [ -e "$dir/spec" ] || continue
 	[ ! -d "$dir/root" ] || umount -l "$dir/root" 2> /dev/null || :
-	[ ! -d /sys/fs/cgroup ] || find /sys/fs/cgroup -maxdepth 3 -type d \
+	[ ! -d /sys/fs/cgroup ] || find /sys/fs/cgroup -maxdepth 5 -type d \
 	    -path "*/pintle-*/${dir##*/}" 2> /dev/null |
 	    while read -r group; do
-		rmdir "$group" && rmdir "${group%/*}"
+		# Then the groups of its pod, class and node, if now empty.
+		while [ "${group#*/pintle-}" != "$group" ] && rmdir "$group"; do
+			group=${group%/*}
+		done
 	done 2> /dev/null
 done
 # Networks of pods (docs/network.md): all that has this node's number.

@@ -226,7 +226,7 @@ by_container() {
 	not_enforced told ''
 	wait_for "$PATIENCE" gives Unsupported of_pod refused "$WAITS.reason"
 	like 'oci says what it cannot' "$(of_pod refused "$WAITS.message")" \
-	    '*resources.limits.memory: the cgroups of this node do not take*'
+	    '*resources.limits.memory*: the cgroups of this node do not take*'
 	is 'the group is what it was' "$(vm "cat $CG/box/cgroup.type")" domain
 	ok 'they go' k delete pod told refused "--timeout=${PATIENCE}s"
 	nothing_left
@@ -252,7 +252,7 @@ by_nobody() {
 	not_enforced told ''
 	wait_for "$PATIENCE" gives Unsupported of_pod refused "$WAITS.reason"
 	like 'oci says what it cannot' "$(of_pod refused "$WAITS.message")" \
-	    '*resources.limits.memory: *crun cannot set it with the cgroups*'
+	    '*resources.limits.memory*: the cgroups of this node do not take*'
 	ok 'they go' k delete pod told refused "--timeout=${PATIENCE}s"
 	vm_down
 }

@@ -2,9 +2,12 @@
  *
  * cgroup_mt -- containers that start while others end: each gets its group,
  * though the common one goes with the last that leaves.
- * The file is a part of two plugins and of no library: it is included.
+ * The files are part of two plugins and of no library, so they are included.
  * Contract: plugins/runtime/common/cgroup.h. */
 #include "plugins/runtime/common/cgroup_linux.c" /* NOLINT */
+#include "plugins/runtime/common/cgroup_pod_linux.c" /* NOLINT */
+#include "plugins/runtime/common/cgroup_tree_linux.c" /* NOLINT */
+#include "plugins/runtime/common/usage_linux.c" /* NOLINT */
 
 #include <pthread.h>
 
@@ -26,6 +29,7 @@ end_others(void *arg)
 int
 main(void)
 {
+	const struct pin_pod_limits pod = { .qos = PIN_QOS_BURSTABLE };
 	struct cgroup_limits limits;
 	pthread_t other;
 	int i, without = 0;
@@ -39,6 +43,7 @@ main(void)
 		BAIL("no thread");
 	for (i = 0; i < STARTS; i++) {
 		limits = (struct cgroup_limits){ .cpu_milli = 100 };
+		limits.pod = i % 2 == 0 ? &pod : NULL;
 		cgroups_limit(&groups, "one", &limits);
 		without += (limits.set & CGROUP_CPU) == 0;
 		cgroups_remove(&groups, "one");

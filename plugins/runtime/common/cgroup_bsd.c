@@ -73,3 +73,34 @@ cgroups_kill(const struct cgroups *g, const char *id)
 	(void)g;
 	(void)id;
 }
+
+int
+cgroups_change_pod(const struct cgroups *g, const char *uid,
+    const struct pin_pod_limits *pod, struct pin_err *err)
+{
+	(void)g;
+	(void)uid;
+	(void)pod;
+	(void)err;
+	return (PIN_OK);
+}
+
+int
+cgroups_change_node(const struct cgroups *g, const struct pin_node_limits *node,
+    struct pin_err *err)
+{
+	(void)g;
+	(void)node;
+	(void)err;
+	return (PIN_OK);
+}
+
+int
+cgroups_set_cpus(const struct cgroups *g, const char *id, const char *cpus,
+    struct pin_err *err)
+{
+	(void)g;
+	(void)id;
+	(void)cpus;
+	return (pin_err_set(err, PIN_EINVALID, "this system has no cgroups"));
+}

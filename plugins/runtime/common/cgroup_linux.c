@@ -5,23 +5,19 @@
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
 #endif
-#include "cgroup.h"
+#include "cgroup_tree.h"
 
-#include <sys/stat.h>
 #include <sys/vfs.h>
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define UNIFIED		CGROUP_DIR "/unified"
 #define CGROUP2_MAGIC	0x63677270
-#define CGROUP_DEPTH_MAX	32
 #define SHARES_MIN	2
 #define SHARES_MAX	262144
 
@@ -87,164 +83,21 @@ cgroups_open(struct cgroups *g, const char *data)
 		g->kind = CGROUP_NONE;
 }
 
-static const char *const v1_groups[] = {
-	"memory", "cpu", "cpuacct", "cpu,cpuacct", "cpuset", "devices",
-	"freezer", "blkio", "pids", "hugetlb", "perf_event", "net_cls",
-	"net_prio", "net_cls,net_prio", "systemd", "unified", "rdma", "misc",
-};
-
 int
 cgroups_oom(const struct cgroups *g, const struct pin_container_state *state)
 {
-	char path[CGROUP_PATH_MAX], text[1024], *at;
-	ssize_t n;
-	int fd;
+	const char *file = g->kind == CGROUP_V2 ? "memory.events" :
+	    "memory.oom_control";
+	char group[CGROUP_NAME_MAX], dir[CGROUP_PATH_MAX], text[1024], *at;
 
-	if (state->exit_code == 0 || g->kind == CGROUP_NONE)
+	if (state->exit_code == 0)
 		return (0);
-	if (g->kind == CGROUP_V2)
-		snprintf(path, sizeof(path), "%s%s/%s/memory.events", g->base,
-		    g->name, state->id);
-	else
-		snprintf(path, sizeof(path), CGROUP_DIR "/memory%s/%s/"
-		    "memory.oom_control", g->name, state->id);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
+	cgroup_locate(g, state->id, group);
+	if (!cgroup_dir(g, "memory", group, dir) ||
+	    !cgroup_read(dir, file, text, sizeof(text)))
 		return (0);
-	n = read(fd, text, sizeof(text) - 1);
-	close(fd);
-	text[n > 0 ? n : 0] = '\0';
 	at = strstr(text, "oom_kill ");
 	return (at != NULL && strtol(at + 9, NULL, 10) > 0);
-}
-
-/* What was killed a moment ago may still be in it; what a container, or a
- * command in it, has made below it goes first. */
-static void
-group_remove(const char *path, int depth)
-{
-	struct timespec moment = { 0, 10000000 };
-	char below[CGROUP_PATH_MAX];
-	struct dirent *e;
-	DIR *d;
-
-	if (rmdir(path) == 0 || errno == ENOENT)
-		return;
-	d = depth < CGROUP_DEPTH_MAX ? opendir(path) : NULL;
-	while (d != NULL && (e = readdir(d)) != NULL)
-		if (e->d_type == DT_DIR && e->d_name[0] != '.' &&
-		    snprintf(below, sizeof(below), "%s/%s", path, e->d_name) <
-		    (int)sizeof(below))
-			group_remove(below, depth + 1);
-	if (d != NULL)
-		closedir(d);
-	for (int i = 0; i < CGROUP_REMOVE_TRIES && rmdir(path) != 0 &&
-	    errno == EBUSY; i++)
-		(void)nanosleep(&moment, NULL);
-}
-
-/* BASE/NAME/ID; the last one takes their common group away too. */
-static void
-group_and_top(const struct cgroups *g, const char *base, const char *id)
-{
-	char path[CGROUP_PATH_MAX];
-
-	if (snprintf(path, sizeof(path), "%s%s/%s", base, g->name, id) >=
-	    (int)sizeof(path))
-		return;
-	group_remove(path, 0);
-	*strrchr(path, '/') = '\0';
-	(void)rmdir(path);
-}
-
-void
-cgroups_remove(const struct cgroups *g, const char *id)
-{
-	char base[64];
-
-	if (g->kind == CGROUP_NONE)
-		return;
-	group_and_top(g, g->base, id);
-	for (size_t i = 0; g->kind != CGROUP_V2 && i < PIN_LEN(v1_groups);
-	    i++) {
-		snprintf(base, sizeof(base), CGROUP_DIR "/%s", v1_groups[i]);
-		group_and_top(g, base, id);
-	}
-}
-
-/* 1: written; else errno says why not. */
-static int
-put(const char *dir, const char *file, const char *text)
-{
-	char path[CGROUP_PATH_MAX + 64];
-	size_t len = strlen(text);
-	ssize_t n;
-	int fd, e;
-
-	snprintf(path, sizeof(path), "%s/%s", dir, file);
-	fd = open(path, O_WRONLY | O_CLOEXEC);
-	if (fd < 0)
-		return (0);
-	n = write(fd, text, len);
-	e = errno;
-	close(fd);
-	errno = e;
-	return (n == (ssize_t)len);
-}
-
-/* Below a group of cpuset nobody can be until it says where. */
-static void
-copy_cpuset(const char *from, const char *to)
-{
-	static const char *const files[] = { "cpuset.cpus", "cpuset.mems" };
-	char path[CGROUP_PATH_MAX + 16], text[1024];
-	ssize_t n;
-	int fd;
-
-	for (size_t i = 0; i < PIN_LEN(files); i++) {
-		snprintf(path, sizeof(path), "%s/%s", from, files[i]);
-		fd = open(path, O_RDONLY | O_CLOEXEC);
-		if (fd < 0)
-			return;
-		n = read(fd, text, sizeof(text) - 1);
-		close(fd);
-		text[n > 0 ? n : 0] = '\0';
-		(void)put(to, files[i], text);
-	}
-}
-
-/* 1: there is a group of the container in this hierarchy, and a new one below
- * it. */
-static int
-part_make(const struct cgroups *g, const char *base, const char *id,
-    const char *name, char out[CGROUP_PATH_MAX])
-{
-	char above[CGROUP_PATH_MAX];
-
-	if (snprintf(above, sizeof(above), "%s%s/%s", base, g->name, id) >=
-	    (int)sizeof(above) || snprintf(out, CGROUP_PATH_MAX, "%s/%s",
-	    above, name) >= CGROUP_PATH_MAX || mkdir(out, 0755) != 0)
-		return (0);
-	copy_cpuset(above, out);
-	return (1);
-}
-
-uint32_t
-cgroups_parts(const struct cgroups *g, const char *id, const char *name,
-    char out[CGROUP_PARTS_MAX][CGROUP_PATH_MAX])
-{
-	uint32_t n = 0;
-	char base[64];
-
-	if (g->kind == CGROUP_NONE)
-		return (0);
-	if (g->kind == CGROUP_V2)
-		return ((uint32_t)part_make(g, g->base, id, name, out[0]));
-	for (size_t i = 0; i < PIN_LEN(v1_groups); i++) {
-		snprintf(base, sizeof(base), CGROUP_DIR "/%s", v1_groups[i]);
-		n += (uint32_t)part_make(g, base, id, name, out[n]);
-	}
-	return (n);
 }
 
 /* ---- limits ------------------------------------------------------------ */
@@ -274,145 +127,153 @@ cgroups_weight(int64_t cpu_request)
 	    (SHARES_MAX - SHARES_MIN));
 }
 
-static int
-put_number(const char *dir, const char *file, int64_t v)
-{
-	char text[32];
-
-	snprintf(text, sizeof(text), "%lld", (long long)v);
-	return (put(dir, file, text));
-}
-
-/* Hands v2's controllers down. Where a group that is not the machine's own has
- * processes in it the kernel refuses memory, and cpu would make it a threaded
- * one, below which nothing can be. */
-static void
-hand_down(const char *dir)
-{
-	if (put(dir, "cgroup.subtree_control", "+memory") || errno != EBUSY)
-		(void)put(dir, "cgroup.subtree_control", "+cpu");
-}
-
-/* BASE/NAME/ID; 0: it cannot be. The last container that goes takes NAME away,
- * perhaps just now: then it is made once more. */
-static int
-group_make(const struct cgroups *g, const char *base, const char *id,
-    char out[CGROUP_PATH_MAX])
-{
-	char top[CGROUP_PATH_MAX];
-	int tries;
-
-	if (snprintf(top, sizeof(top), "%s%s", base, g->name) >=
-	    (int)sizeof(top) || snprintf(out, CGROUP_PATH_MAX, "%s/%s", top,
-	    id) >= CGROUP_PATH_MAX)
-		return (0);
-	if (g->kind == CGROUP_V2)
-		hand_down(base);
-	for (tries = 0; tries < CGROUP_MAKE_TRIES; tries++) {
-		if (mkdir(top, 0755) != 0 && errno != EEXIST)
-			return (0);
-		if (g->kind == CGROUP_V2)
-			hand_down(top);
-		if (mkdir(out, 0755) == 0 || errno == EEXIST)
-			return (1);
-		if (errno != ENOENT)
-			return (0);
-	}
-	return (0);
-}
-
 /* Whoever joins is a fork's child, with one thread. v1 has a file for single
  * threads, and who moves himself by that need not wait until every processor
  * has let go of what it reads: up to 10 ms, before each command. */
 static void
 will_join(struct cgroup_limits *l, const char *dir)
 {
-	char *file = l->join[l->n++];
+	char *file = l->join[l->n];
 
 	snprintf(file, CGROUP_PATH_MAX, "%.480s/tasks", dir);
-	if (access(file, W_OK) != 0)
+	if (access(file, W_OK) != 0) {
+		if (l->program == CGROUP_PROGRAM_UNIFIED)
+			return;
 		snprintf(file, CGROUP_PATH_MAX, "%.480s/cgroup.procs", dir);
-}
-
-static void
-limit_v2(const struct cgroups *g, const char *id, struct cgroup_limits *l)
-{
-	char dir[CGROUP_PATH_MAX], text[64];
-
-	if (!group_make(g, g->base, id, dir))
-		return;
-	if (l->memory > 0 && put_number(dir, "memory.max", l->memory)) {
-		if (put(dir, "memory.swap.max", "0"))
-			l->set |= CGROUP_NO_SWAP;
-		(void)put(dir, "memory.oom.group", "1");
-		l->set |= CGROUP_MEMORY;
 	}
-	snprintf(text, sizeof(text), "%lld %d",
-	    (long long)cgroups_quota(l->cpu_milli), CGROUP_PERIOD);
-	if (l->cpu_milli > 0 && put(dir, "cpu.max", text))
-		l->set |= CGROUP_CPU;
-	if (put_number(dir, "cpu.weight", cgroups_weight(l->cpu_request)))
-		l->set |= CGROUP_WEIGHT;
-	if (l->set != 0)
-		will_join(l, dir);
+	for (uint32_t i = 0; i < l->n; i++)
+		if (strcmp(l->join[i], file) == 0)
+			return;
+	l->n++;
 }
 
-static void
-limit_memory_v1(const struct cgroups *g, const char *id,
+static int
+use_controller(const struct cgroups *g, const char *controller,
     struct cgroup_limits *l)
 {
 	char dir[CGROUP_PATH_MAX];
 
-	if (!group_make(g, CGROUP_DIR "/memory", id, dir))
-		return;
-	if (l->memory <= 0) {		/* there may be a limit later */
-		will_join(l, dir);
-		return;
-	}
-	if (!put_number(dir, "memory.limit_in_bytes", l->memory))
-		return;
-	if (put_number(dir, "memory.memsw.limit_in_bytes", l->memory))
-		l->set |= CGROUP_NO_SWAP;
-	l->set |= CGROUP_MEMORY;
+	if (!cgroup_create(g, controller, l->group, dir))
+		return (0);
 	will_join(l, dir);
+	return (1);
 }
 
+/* Memory and cpu are always used, because a resize may bring limits later. */
 static void
-limit_cpu_v1(const struct cgroups *g, const char *id, struct cgroup_limits *l)
+create_groups(const struct cgroups *g, struct cgroup_limits *l)
 {
 	char dir[CGROUP_PATH_MAX];
 
-	if (!group_make(g, CGROUP_DIR "/cpu", id, dir) &&
-	    !group_make(g, CGROUP_DIR "/cpu,cpuacct", id, dir))
+	/* An OCI runtime would fail if a parent were removed under it. */
+	if (l->program == CGROUP_PROGRAM_ALL)
+		cgroup_create_everywhere(g, l->group);
+	else if (l->program == CGROUP_PROGRAM_UNIFIED)
+		(void)cgroup_create(g, "unified", l->group, dir);
+	/* EBUSY: the base group of v2 has processes. Enabling cpu would turn it
+	 * into a threaded group, which cannot have containers below it. */
+	if (!use_controller(g, "memory", l) && errno == EBUSY)
 		return;
-	if (put_number(dir, "cpu.shares", cgroups_shares(l->cpu_request)))
+	(void)use_controller(g, "cpu", l);
+	if (l->pod != NULL && l->pod->pids > 0 && use_controller(g, "pids", l))
+		l->set |= CGROUP_PIDS;
+	if (l->hugepages != NULL && l->hugepages->n > 0)
+		(void)use_controller(g, "hugetlb", l);
+	if (l->cpus != NULL || l->memory_nodes != NULL)
+		(void)use_controller(g, "cpuset", l);
+}
+
+static void
+limit_v2(const struct cgroups *g, struct cgroup_limits *l)
+{
+	char dir[CGROUP_PATH_MAX], text[64];
+
+	if (!cgroup_dir(g, "unified", l->group, dir))
+		return;
+	if (l->memory > 0 &&
+	    cgroup_write_number(dir, "memory.max", l->memory)) {
+		(void)cgroup_write(dir, "memory.oom.group", "1");
+		l->set |= CGROUP_MEMORY;
+	}
+	if (cgroup_write_number(dir, "memory.swap.max", l->swap))
+		l->set |= CGROUP_SWAP;
+	snprintf(text, sizeof(text), "%lld %d",
+	    (long long)cgroups_quota(l->cpu_milli), CGROUP_PERIOD);
+	if (l->cpu_milli > 0 && cgroup_write(dir, "cpu.max", text))
+		l->set |= CGROUP_CPU;
+	if (cgroup_write_number(dir, "cpu.weight",
+	    cgroups_weight(l->cpu_request)))
+		l->set |= CGROUP_WEIGHT;
+}
+
+/* v1 can only limit the sum of memory and swap. A container without a memory
+ * limit therefore gets no swap, rather than all of it. */
+static void
+limit_memory_v1(const struct cgroups *g, struct cgroup_limits *l)
+{
+	char dir[CGROUP_PATH_MAX];
+
+	if (!cgroup_dir(g, "memory", l->group, dir))
+		return;
+	if (l->memory > 0 &&
+	    cgroup_write_number(dir, "memory.limit_in_bytes", l->memory)) {
+		l->set |= CGROUP_MEMORY;
+		if (cgroup_write_number(dir, "memory.memsw.limit_in_bytes",
+		    l->memory + l->swap))
+			l->set |= CGROUP_SWAP;
+	}
+	if (l->swap == 0 || (l->set & CGROUP_SWAP) == 0)
+		(void)cgroup_write(dir, "memory.swappiness", "0");
+}
+
+static void
+limit_cpu_v1(const struct cgroups *g, struct cgroup_limits *l)
+{
+	int64_t shares = cgroups_shares(l->cpu_request);
+	int64_t quota = cgroups_quota(l->cpu_milli);
+	char dir[CGROUP_PATH_MAX];
+
+	if (!cgroup_dir(g, "cpu", l->group, dir))
+		return;
+	if (cgroup_write_number(dir, "cpu.shares", shares))
 		l->set |= CGROUP_WEIGHT;
 	if (l->cpu_milli > 0 &&
-	    put_number(dir, "cpu.cfs_period_us", CGROUP_PERIOD) &&
-	    put_number(dir, "cpu.cfs_quota_us", cgroups_quota(l->cpu_milli)))
+	    cgroup_write_number(dir, "cpu.cfs_period_us", CGROUP_PERIOD) &&
+	    cgroup_write_number(dir, "cpu.cfs_quota_us", quota))
 		l->set |= CGROUP_CPU;
-	if ((l->set & (CGROUP_CPU | CGROUP_WEIGHT)) != 0)
-		will_join(l, dir);
+}
+
+static void
+limit_cpuset(const struct cgroups *g, struct cgroup_limits *l)
+{
+	const char *nodes = l->memory_nodes;
+	char dir[CGROUP_PATH_MAX];
+
+	if (!cgroup_dir(g, "cpuset", l->group, dir))
+		return;
+	if (l->cpus != NULL && !cgroup_write(dir, "cpuset.cpus", l->cpus))
+		return;
+	if (nodes == NULL || cgroup_write(dir, "cpuset.mems", nodes))
+		l->set |= CGROUP_CPUSET;
 }
 
 /* Nodes may be made; opened only those that every container has, and its
  * terminals. */
 static void
-limit_devices_v1(const struct cgroups *g, const char *id,
-    struct cgroup_limits *l)
+limit_devices_v1(const struct cgroups *g, struct cgroup_limits *l)
 {
 	static const char *const allowed[] = { "c *:* m", "b *:* m",
 	    "c 1:3 rwm", "c 1:5 rwm", "c 1:7 rwm", "c 1:8 rwm", "c 1:9 rwm",
 	    "c 5:0 rwm", "c 5:2 rwm", "c 136:* rwm" };
 	char dir[CGROUP_PATH_MAX];
 
-	if (!group_make(g, CGROUP_DIR "/devices", id, dir) ||
-	    !put(dir, "devices.deny", "a"))
+	if (!cgroup_create(g, "devices", l->group, dir) ||
+	    !cgroup_write(dir, "devices.deny", "a"))
 		return;
 	for (size_t i = 0; i < PIN_LEN(allowed); i++)
-		(void)put(dir, "devices.allow", allowed[i]);
+		(void)cgroup_write(dir, "devices.allow", allowed[i]);
 	for (uint32_t i = 0; i < l->nmore; i++)
-		(void)put(dir, "devices.allow", l->more[i]);
+		(void)cgroup_write(dir, "devices.allow", l->more[i]);
 	l->set |= CGROUP_DEVICES;
 	will_join(l, dir);
 }
@@ -421,15 +282,26 @@ void
 cgroups_limit(const struct cgroups *g, const char *id,
     struct cgroup_limits *l)
 {
+	uint32_t refused = 0;
+
 	l->set = l->n = 0;
+	cgroup_of_container(l->pod, id, l->group);
 	if (g->kind == CGROUP_NONE)
 		return;
+	create_groups(g, l);
+	if (l->pod != NULL)
+		refused = cgroup_limit_pod(g, id, l->pod);
 	if (g->kind == CGROUP_V2) {
-		limit_v2(g, id, l);
-		return;
+		limit_v2(g, l);
+	} else {
+		limit_memory_v1(g, l);
+		limit_cpu_v1(g, l);
+		if (l->devices)
+			limit_devices_v1(g, l);
 	}
-	limit_memory_v1(g, id, l);
-	limit_cpu_v1(g, id, l);
-	if (l->devices)
-		limit_devices_v1(g, id, l);
+	limit_cpuset(g, l);
+	if (l->hugepages != NULL &&
+	    cgroup_limit_hugepages(g, l->group, l->hugepages))
+		l->set |= CGROUP_HUGEPAGES;
+	l->set &= ~refused;
 }

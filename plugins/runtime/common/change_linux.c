@@ -6,7 +6,7 @@
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
 #endif
-#include "cgroup.h"
+#include "cgroup_tree.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #define KILL_TRIES	100	/* 1 ms apart: what was killed dies */
+#define CPUSET_TRIES	8	/* while commands start in the container */
 #define VALUE_MAX	64		/* of one setting, as text */
 
 /* What is written, in order; at most the two of memory and three of cpu. */
@@ -93,37 +94,28 @@ missing(const char *resource, struct pin_err *err)
 
 /* ---- what is to be written ---------------------------------------------- */
 
-/* v2 would kill for it at once. What is cached can go. */
-static int
-check_use(const struct cgroups *g, const char *id,
-    const struct pin_container_limits *l, struct pin_err *err)
+static int64_t
+swap_of(const struct pin_container_limits *l)
 {
-	struct pin_container_stats used = { .size = sizeof(used),
-	    .cpu_ns = -1, .memory = -1, .working_set = -1, .rss = -1 };
+	size_t before_1_8 = offsetof(struct pin_container_limits, swap);
 
-	if (l->memory > 0)
-		cgroups_stats(g, id, &used);
-	if (used.working_set <= l->memory)
-		return (PIN_OK);
-	return (pin_err_set(err, PIN_EAGAIN, "attempting to set memory limit "
-	    "(%lld) below current usage (%lld)", (long long)l->memory,
-	    (long long)used.working_set));
+	return (l->size > before_1_8 ? l->swap : 0);
 }
 
 static int
-change_v2(const struct cgroups *g, const char *id,
+change_v2(const struct cgroups *g, const char *group,
     const struct pin_container_limits *l, struct change *c,
     struct pin_err *err)
 {
 	char dir[CGROUP_PATH_MAX], text[VALUE_MAX];
 
-	snprintf(dir, sizeof(dir), "%s%s/%s", g->base, g->name, id);
+	snprintf(dir, sizeof(dir), "%s%s/%s", g->base, g->name, group);
 	number(text, l->memory);
 	if (!note(c, "memory", dir, "memory.max", l->memory > 0 ? text :
 	    "max") && l->memory > 0)
 		return (missing("limits.memory", err));
-	(void)note(c, "memory", dir, "memory.swap.max", l->memory > 0 ? "0" :
-	    "max");
+	number(text, swap_of(l));
+	(void)note(c, "memory", dir, "memory.swap.max", text);
 	snprintf(text, sizeof(text), "%lld %d",
 	    (long long)cgroups_quota(l->cpu_milli), CGROUP_PERIOD);
 	if (!note(c, "cpu", dir, "cpu.max", l->cpu_milli > 0 ? text : "max") &&
@@ -137,42 +129,44 @@ change_v2(const struct cgroups *g, const char *id,
 /* The limit of memory and swap is never below that of memory: the wider one is
  * written first. */
 static int
-change_memory_v1(const struct cgroups *g, const char *id,
+change_memory_v1(const struct cgroups *g, const char *group,
     const struct pin_container_limits *l, struct change *c,
     struct pin_err *err)
 {
 	static const char limit[] = "memory.limit_in_bytes",
 	    both[] = "memory.memsw.limit_in_bytes";
 	char dir[CGROUP_PATH_MAX], text[VALUE_MAX], path[CGROUP_PATH_MAX + 64];
+	char sum[VALUE_MAX];
 	int grows;
 
-	snprintf(dir, sizeof(dir), CGROUP_DIR "/memory%s/%s", g->name, id);
+	snprintf(dir, sizeof(dir), CGROUP_DIR "/memory%s/%s", g->name, group);
 	snprintf(path, sizeof(path), "%s/%s", dir, limit);
 	if (!value_read(path, text))
 		return (l->memory > 0 ? missing("limits.memory", err) :
 		    PIN_OK);
 	grows = l->memory == 0 || strtoll(text, NULL, 10) < l->memory;
 	number(text, l->memory > 0 ? l->memory : -1);
+	number(sum, l->memory > 0 ? l->memory + swap_of(l) : -1);
 	if (grows)
-		(void)note(c, "memory", dir, both, text);
+		(void)note(c, "memory", dir, both, sum);
 	(void)note(c, "memory", dir, limit, text);
 	if (!grows)
-		(void)note(c, "memory", dir, both, text);
+		(void)note(c, "memory", dir, both, sum);
 	return (PIN_OK);
 }
 
 static int
-change_v1(const struct cgroups *g, const char *id,
+change_v1(const struct cgroups *g, const char *group,
     const struct pin_container_limits *l, struct change *c,
     struct pin_err *err)
 {
 	static const char *const tops[] = { "cpu", "cpu,cpuacct" };
 	char dir[CGROUP_PATH_MAX], text[VALUE_MAX];
-	int rc = change_memory_v1(g, id, l, c, err), found = 0;
+	int rc = change_memory_v1(g, group, l, c, err), found = 0;
 
 	for (size_t i = 0; i < PIN_LEN(tops) && !found; i++) {
 		snprintf(dir, sizeof(dir), CGROUP_DIR "/%s%s/%s", tops[i],
-		    g->name, id);
+		    g->name, group);
 		number(text, cgroups_shares(l->cpu_request));
 		found = note(c, "cpu", dir, "cpu.shares", text);
 	}
@@ -212,15 +206,17 @@ cgroups_change(const struct cgroups *g, const char *id,
     const struct pin_container_limits *l, struct pin_err *err)
 {
 	struct change c = { .n = 0 };
+	char group[CGROUP_NAME_MAX];
 	int rc;
 
 	if (g->kind == CGROUP_NONE)
 		return (pin_err_set(err, PIN_EINVALID, "resources: there are "
 		    "no cgroups that this agent may use"));
-	rc = check_use(g, id, l, err);
+	cgroup_locate(g, id, group);
+	rc = cgroup_check_memory(g, group, l->memory, err);
 	if (rc == PIN_OK)
-		rc = g->kind == CGROUP_V2 ? change_v2(g, id, l, &c, err) :
-		    change_v1(g, id, l, &c, err);
+		rc = g->kind == CGROUP_V2 ? change_v2(g, group, l, &c, err) :
+		    change_v1(g, group, l, &c, err);
 	return (rc == PIN_OK ? apply(&c, err) : rc);
 }
 
@@ -244,15 +240,56 @@ kill_all(const char *path)
 void
 cgroups_kill(const struct cgroups *g, const char *id)
 {
-	static const char *const tops[] = { "/cpu", "/cpu,cpuacct" };
 	struct timespec moment = { 0, 1000000 };
-	char path[CGROUP_PATH_MAX];
+	char group[CGROUP_NAME_MAX], dir[CGROUP_PATH_MAX];
+	char path[CGROUP_PATH_MAX + 16];
 
-	for (size_t i = 0; i < (g->kind == CGROUP_V2 ? 1 : PIN_LEN(tops)); i++)
-	{
-		snprintf(path, sizeof(path), "%s%s%s/%s/cgroup.procs", g->base,
-		    g->kind == CGROUP_V2 ? "" : tops[i], g->name, id);
-		for (int n = 0; n < KILL_TRIES && kill_all(path); n++)
-			(void)nanosleep(&moment, NULL);
+	cgroup_locate(g, id, group);
+	if (!cgroup_dir(g, "cpu", group, dir))
+		return;
+	snprintf(path, sizeof(path), "%s/cgroup.procs", dir);
+	for (int n = 0; n < KILL_TRIES && kill_all(path); n++)
+		(void)nanosleep(&moment, NULL);
+}
+
+/* ---- other CPUs -------------------------------------------------------- */
+
+/* On v1 a group must contain the CPUs of the groups below it, which commands in
+ * the container have. So it is widened first and narrowed last. */
+static void
+move_cpuset_v1(const char *dir, const char *cpus)
+{
+	size_t len = strlen(cpus) + 1;
+	char *both = pin_xmalloc(len + CGROUP_LIST_MAX);
+
+	snprintf(both, len + 1, "%s,", cpus);
+	if (cgroup_read(dir, "cpuset.cpus", both + len, CGROUP_LIST_MAX))
+		(void)cgroup_write(dir, "cpuset.cpus", both);
+	free(both);
+	cgroup_each_child(dir, move_cpuset_v1, cpus);
+	(void)cgroup_write(dir, "cpuset.cpus", cpus);
+}
+
+int
+cgroups_set_cpus(const struct cgroups *g, const char *id, const char *cpus,
+    struct pin_err *err)
+{
+	char group[CGROUP_NAME_MAX], dir[CGROUP_PATH_MAX];
+
+	cgroup_locate(g, id, group);
+	if (!cgroup_dir(g, "cpu", group, dir))
+		return (pin_err_set(err, PIN_ENOTFOUND,
+		    "container %s has no cgroup", id));
+	(void)cgroup_dir(g, "cpuset", group, dir);
+	for (int i = 0; i < CPUSET_TRIES; i++) {
+		if (cgroup_write(dir, "cpuset.cpus", cpus))
+			return (PIN_OK);
+		if (errno != EBUSY)
+			break;
+		move_cpuset_v1(dir, cpus);
 	}
+	if (errno == ENOENT)
+		return (pin_err_set(err, PIN_EINVALID, "container %s was "
+		    "started without a cpuset and needs a restart", id));
+	return (pin_err_os(err, PIN_EIO, errno, "%s/cpuset.cpus", dir));
 }

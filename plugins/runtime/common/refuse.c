@@ -74,6 +74,8 @@ check_limits(const struct pin_container *c, const char *runtime,
 		key = pin_obj_key(o, n);
 		if (pin_str_is(key, "cpu") || pin_str_is(key, "memory") ||
 		    pin_str_is(key, "ephemeral-storage") ||
+		    (pin_str_prefix(key, "hugepages-") &&
+		    PIN_HAS(c, hugepages)) ||
 		    memchr(key.p, '/', key.len) != NULL)
 			continue;
 		return (pin_err_set(err, PIN_EINVALID, "resources.limits["

@@ -2,7 +2,7 @@
  *
  * usage_linux.c -- what the cgroups of a container say it uses.
  * Any thread. Contract: cgroup.h; the kernel's admin-guide on cgroups. */
-#include "cgroup.h"
+#include "cgroup_tree.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,23 +16,23 @@ struct wanted {
 };
 
 static FILE *
-open_file(const struct cgroups *g, const char *hierarchy, const char *id,
+open_file(const struct cgroups *g, const char *hierarchy, const char *group,
     const char *file)
 {
 	char path[CGROUP_PATH_MAX];
 
 	if (snprintf(path, sizeof(path), "%s%s%s/%s/%s", g->base, hierarchy,
-	    g->name, id, file) >= (int)sizeof(path))
+	    g->name, group, file) >= (int)sizeof(path))
 		return (NULL);
 	return (fopen(path, "re"));
 }
 
 /* The number at the start of the file; -1: it is not there. */
 static int64_t
-number(const struct cgroups *g, const char *hierarchy, const char *id,
+number(const struct cgroups *g, const char *hierarchy, const char *group,
     const char *file)
 {
-	FILE *f = open_file(g, hierarchy, id, file);
+	FILE *f = open_file(g, hierarchy, group, file);
 	long long v = -1;
 
 	if (f != NULL && fscanf(f, "%lld", &v) != 1)
@@ -44,10 +44,10 @@ number(const struct cgroups *g, const char *hierarchy, const char *id,
 
 /* Lines "KEY NUMBER". What is not there stays as it was. */
 static void
-numbers(const struct cgroups *g, const char *hierarchy, const char *id,
+numbers(const struct cgroups *g, const char *hierarchy, const char *group,
     const char *file, const struct wanted *want, size_t n)
 {
-	FILE *f = open_file(g, hierarchy, id, file);
+	FILE *f = open_file(g, hierarchy, group, file);
 	char line[256];
 	size_t i, len;
 
@@ -63,7 +63,7 @@ numbers(const struct cgroups *g, const char *hierarchy, const char *id,
 }
 
 static void
-memory_of(const struct cgroups *g, const char *id, int is_v2,
+memory_of(const struct cgroups *g, const char *group, int is_v2,
     struct pin_container_stats *out)
 {
 	const char *at = is_v2 ? "" : "/memory";
@@ -79,21 +79,21 @@ memory_of(const struct cgroups *g, const char *id, int is_v2,
 	    { "total_pgmajfault", &out->major_faults } };
 	const struct wanted hits[] = { { "max", &out->limit_hits } };
 
-	out->memory = number(g, at, id, is_v2 ? "memory.current" :
+	out->memory = number(g, at, group, is_v2 ? "memory.current" :
 	    "memory.usage_in_bytes");
 	if (out->memory < 0)
 		return;
 	if (is_v2) {
-		numbers(g, at, id, "memory.stat", v2, sizeof(v2) /
+		numbers(g, at, group, "memory.stat", v2, sizeof(v2) /
 		    sizeof(v2[0]));
-		numbers(g, at, id, "memory.events", hits, 1);
-		out->swap = number(g, at, id, "memory.swap.current");
-		out->memory_peak = number(g, at, id, "memory.peak");
+		numbers(g, at, group, "memory.events", hits, 1);
+		out->swap = number(g, at, group, "memory.swap.current");
+		out->memory_peak = number(g, at, group, "memory.peak");
 	} else {
-		numbers(g, at, id, "memory.stat", v1, sizeof(v1) /
+		numbers(g, at, group, "memory.stat", v1, sizeof(v1) /
 		    sizeof(v1[0]));
-		out->limit_hits = number(g, at, id, "memory.failcnt");
-		out->memory_peak = number(g, at, id,
+		out->limit_hits = number(g, at, group, "memory.failcnt");
+		out->memory_peak = number(g, at, group,
 		    "memory.max_usage_in_bytes");
 	}
 	out->working_set = inactive > 0 && inactive < out->memory ?
@@ -109,7 +109,7 @@ scale(int64_t *v, int64_t by)
 
 /* v1 has times in ticks and nanoseconds, v2 in microseconds. */
 static void
-processor_of(const struct cgroups *g, const char *id, int is_v2,
+processor_of(const struct cgroups *g, const char *group, int is_v2,
     struct pin_container_stats *out)
 {
 	const struct wanted limit[] = { { "nr_periods", &out->periods },
@@ -122,18 +122,18 @@ processor_of(const struct cgroups *g, const char *id, int is_v2,
 	    { "system", &out->cpu_system_ns } };
 	int64_t tick_ns = INT64_C(1000000000) / sysconf(_SC_CLK_TCK);
 
-	numbers(g, is_v2 ? "" : "/cpu", id, "cpu.stat", limit, 3);
+	numbers(g, is_v2 ? "" : "/cpu", group, "cpu.stat", limit, 3);
 	if (is_v2)
 		scale(&out->throttled_ns, 1000);
 	else
-		out->cpu_ns = number(g, "/cpuacct", id, "cpuacct.usage");
+		out->cpu_ns = number(g, "/cpuacct", group, "cpuacct.usage");
 	if (out->cpu_ns >= 0) {
-		numbers(g, "/cpuacct", id, "cpuacct.stat", v1, 2);
+		numbers(g, "/cpuacct", group, "cpuacct.stat", v1, 2);
 		scale(&out->cpu_user_ns, tick_ns);
 		scale(&out->cpu_system_ns, tick_ns);
 		return;
 	}
-	numbers(g, is_v2 ? "" : "/unified", id, "cpu.stat", v2, 3);
+	numbers(g, is_v2 ? "" : "/unified", group, "cpu.stat", v2, 3);
 	scale(&out->cpu_ns, 1000);
 	scale(&out->cpu_user_ns, 1000);
 	scale(&out->cpu_system_ns, 1000);
@@ -141,10 +141,10 @@ processor_of(const struct cgroups *g, const char *id, int is_v2,
 
 /* "8:0 rbytes=1 wbytes=2 rios=3 wios=4 ..." a disk. */
 static void
-disks_of(const struct cgroups *g, const char *id,
+disks_of(const struct cgroups *g, const char *group,
     struct pin_container_stats *out)
 {
-	FILE *f = open_file(g, "", id, "io.stat");
+	FILE *f = open_file(g, "", group, "io.stat");
 	long long read_bytes, written_bytes, reads, writes;
 	char line[512];
 
@@ -165,10 +165,10 @@ disks_of(const struct cgroups *g, const char *id,
 
 /* "8:0 Read 4096" a disk and kind. */
 static void
-disks_of_v1(const struct cgroups *g, const char *id, const char *file,
+disks_of_v1(const struct cgroups *g, const char *group, const char *file,
     int64_t *reads, int64_t *writes)
 {
-	FILE *f = open_file(g, "/blkio", id, file);
+	FILE *f = open_file(g, "/blkio", group, file);
 	char line[256], kind[32];
 	long long v;
 
@@ -188,17 +188,36 @@ cgroups_stats(const struct cgroups *g, const char *id,
     struct pin_container_stats *out)
 {
 	int is_v2 = g->kind == CGROUP_V2;
+	char group[CGROUP_NAME_MAX];
 
 	if (g->kind == CGROUP_NONE)
 		return;
-	memory_of(g, id, is_v2, out);
-	processor_of(g, id, is_v2, out);
+	cgroup_locate(g, id, group);
+	memory_of(g, group, is_v2, out);
+	processor_of(g, group, is_v2, out);
 	if (is_v2) {
-		disks_of(g, id, out);
+		disks_of(g, group, out);
 		return;
 	}
-	disks_of_v1(g, id, "blkio.throttle.io_service_bytes",
+	disks_of_v1(g, group, "blkio.throttle.io_service_bytes",
 	    &out->read_bytes, &out->written_bytes);
-	disks_of_v1(g, id, "blkio.throttle.io_serviced", &out->reads,
+	disks_of_v1(g, group, "blkio.throttle.io_serviced", &out->reads,
 	    &out->writes);
+}
+
+/* v2 would enforce a limit below the usage by killing. Page cache that can be
+ * dropped does not count. */
+int
+cgroup_check_memory(const struct cgroups *g, const char *group, int64_t limit,
+    struct pin_err *err)
+{
+	struct pin_container_stats used = { .working_set = -1 };
+
+	if (limit > 0)
+		memory_of(g, group, g->kind == CGROUP_V2, &used);
+	if (used.working_set <= limit)
+		return (PIN_OK);
+	return (pin_err_set(err, PIN_EAGAIN, "attempting to set memory limit "
+	    "(%lld) below current usage (%lld)", (long long)limit,
+	    (long long)used.working_set));
 }

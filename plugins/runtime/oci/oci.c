@@ -40,6 +40,9 @@ static pin_runtime_features_fn oci_features;
 static pin_runtime_stats_fn oci_stats;
 static pin_runtime_pull_fn oci_pull;
 static pin_runtime_update_fn oci_update;
+static pin_runtime_update_pod_fn oci_update_pod;
+static pin_runtime_update_node_fn oci_update_node;
+static pin_runtime_set_cpus_fn oci_set_cpus;
 
 static const struct pin_runtime_ops oci_ops = {
 	.size = sizeof(oci_ops),
@@ -56,6 +59,9 @@ static const struct pin_runtime_ops oci_ops = {
 	.stats = oci_stats,
 	.pull = oci_pull,
 	.update = oci_update,
+	.update_pod = oci_update_pod,
+	.update_node = oci_update_node,
+	.set_cpus = oci_set_cpus,
 };
 
 static const struct pin_option oci_options[] = {
@@ -408,20 +414,20 @@ limit(struct oci_start *s, struct pin_err *err)
 {
 	const struct pin_container *c = s->c;
 	struct cgroup_limits *l = &s->limits;
-	const char *what;
+	char names[256];
 
-	l->memory = c->memory;
-	l->cpu_milli = c->cpu_milli;
-	l->cpu_request = c->cpu_request;
+	cgroups_wanted(c, l);
+	l->program = s->o->own_limits ? CGROUP_PROGRAM_UNIFIED :
+	    CGROUP_PROGRAM_ALL;
 	l->devices = s->o->own_limits && !c->privileged;
 	if (oci_os_more_devices(c, l, err) != PIN_OK)
 		return (err->code);
 	cgroups_limit(&s->o->cgroups, c->id, l);
-	what = c->memory > 0 && !(l->set & CGROUP_MEMORY) ? "memory" :
-	    c->cpu_milli > 0 && !(l->set & CGROUP_CPU) ? "cpu" : NULL;
-	return (what == NULL ? PIN_OK : pin_err_set(err, PIN_EINVALID,
-	    "resources.limits.%s: the cgroups of this node do not take it (no "
-	    "controller of that name, or not handed down)", what));
+	if (!cgroups_unenforced(l, names, sizeof(names)))
+		return (PIN_OK);
+	return (pin_err_set(err, PIN_EINVALID,
+	    "%s: the cgroups of this node do not take it (no controller of "
+	    "that name, or not handed down)", names));
 }
 
 static int
@@ -619,4 +625,31 @@ oci_update(void *self, const char *id, const struct pin_container_limits *l,
 	struct oci *o = self;
 
 	return (runtime_update(&o->shims, &o->cgroups, id, l, err));
+}
+
+static int
+oci_update_pod(void *self, const char *uid, const struct pin_pod_limits *l,
+    struct pin_err *err)
+{
+	const struct oci *o = self;
+
+	return (cgroups_change_pod(&o->cgroups, uid, l, err));
+}
+
+static int
+oci_update_node(void *self, const struct pin_node_limits *l,
+    struct pin_err *err)
+{
+	const struct oci *o = self;
+
+	return (cgroups_change_node(&o->cgroups, l, err));
+}
+
+static int
+oci_set_cpus(void *self, const char *id, const char *cpus,
+    struct pin_err *err)
+{
+	const struct oci *o = self;
+
+	return (cgroups_set_cpus(&o->cgroups, id, cpus, err));
 }

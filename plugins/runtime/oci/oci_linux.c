@@ -474,9 +474,9 @@ put_resources(const struct oci_start *s, struct pin_out *out)
 	if (c->memory > 0) {
 		pin_out_printf(out, ",\"memory\":{\"limit\":%lld",
 		    (long long)c->memory);
-		if (s->limits.set & CGROUP_NO_SWAP)
+		if (s->limits.set & CGROUP_SWAP)
 			pin_out_printf(out, ",\"swap\":%lld",
-			    (long long)c->memory);
+			    (long long)c->memory + s->limits.swap);
 		pin_out_char(out, '}');
 	}
 	put_cpu(s, out);
@@ -566,7 +566,7 @@ oci_os_config(const struct oci_start *s, const char *dir, struct pin_out *out,
 	put_namespaces(s, out);
 	pin_out_cstr(out, ",\"cgroupsPath\":");
 	pin_out_char(out, '"');
-	pin_out_printf(out, "%s/%s\"", s->o->cgroups.name, s->c->id);
+	pin_out_printf(out, "%s/%s\"", s->o->cgroups.name, s->limits.group);
 	put_sysctls(s, out);
 	if (s->userns != NULL)
 		put_id_mappings(s->userns, out);

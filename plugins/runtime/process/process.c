@@ -30,6 +30,9 @@ static pin_runtime_features_fn process_features;
 static pin_runtime_stats_fn process_stats;
 static pin_runtime_pull_fn process_pull;
 static pin_runtime_update_fn process_update;
+static pin_runtime_update_pod_fn process_update_pod;
+static pin_runtime_update_node_fn process_update_node;
+static pin_runtime_set_cpus_fn process_set_cpus;
 
 static const struct pin_runtime_ops process_ops = {
 	.size = sizeof(process_ops),
@@ -46,6 +49,9 @@ static const struct pin_runtime_ops process_ops = {
 	.stats = process_stats,
 	.pull = process_pull,
 	.update = process_update,
+	.update_pod = process_update_pod,
+	.update_node = process_update_node,
+	.set_cpus = process_set_cpus,
 };
 
 static const struct pin_option process_options[] = {
@@ -266,10 +272,7 @@ warn(const struct process_start *s)
 	const struct pin_container *c = s->c;
 	char list[256] = "", text[512];
 
-	if (c->memory > 0 && !(s->limits.set & CGROUP_MEMORY))
-		name(list, sizeof(list), "resources.limits.memory");
-	if (c->cpu_milli > 0 && !(s->limits.set & CGROUP_CPU))
-		name(list, sizeof(list), "resources.limits.cpu");
+	(void)cgroups_unenforced(&s->limits, list, sizeof(list));
 	if (asks_drop(s))
 		name(list, sizeof(list), "securityContext.capabilities.drop");
 	if (asks_seccomp(c))
@@ -287,9 +290,7 @@ warn(const struct process_start *s)
 static void
 limit(struct process_start *s)
 {
-	s->limits.memory = s->c->memory;
-	s->limits.cpu_milli = s->c->cpu_milli;
-	s->limits.cpu_request = s->c->cpu_request;
+	cgroups_wanted(s->c, &s->limits);
 	cgroups_limit(&s->p->cgroups, s->c->id, &s->limits);
 	warn(s);
 }
@@ -448,4 +449,31 @@ process_update(void *self, const char *id, const struct pin_container_limits *l,
 	struct process *p = self;
 
 	return (runtime_update(&p->shims, &p->cgroups, id, l, err));
+}
+
+static int
+process_update_pod(void *self, const char *uid, const struct pin_pod_limits *l,
+    struct pin_err *err)
+{
+	const struct process *p = self;
+
+	return (cgroups_change_pod(&p->cgroups, uid, l, err));
+}
+
+static int
+process_update_node(void *self, const struct pin_node_limits *l,
+    struct pin_err *err)
+{
+	const struct process *p = self;
+
+	return (cgroups_change_node(&p->cgroups, l, err));
+}
+
+static int
+process_set_cpus(void *self, const char *id, const char *cpus,
+    struct pin_err *err)
+{
+	const struct process *p = self;
+
+	return (cgroups_set_cpus(&p->cgroups, id, cpus, err));
 }
