@@ -8,9 +8,11 @@
 #include <string.h>
 
 #include "core/config/config_int.h"
+#include "core/config/resources.h"
 #include "lib/quantity/quantity.h"
 
 #define DAY_MS	INT64_C(86400000)
+#define PIDS_MAX 4194304	/* the most that Linux accepts */
 
 const struct pin_option pin_kubelet_options[] = {
 	{ "listen", PIN_OPT_STRING, 0, "0.0.0.0:10250",
@@ -33,6 +35,39 @@ const struct pin_option pin_kubelet_options[] = {
 	    0, DAY_MS },
 	{ "eviction-max-pod-grace-period", PIN_OPT_DURATION, 0, "0",
 	    "at most, for pods that a soft threshold ends", 0, DAY_MS },
+	{ "system-reserved", PIN_OPT_STRINGS, 0, NULL,
+	    "kept from pods for the operating system: \"cpu=500m\"; also "
+	    "memory, ephemeral-storage, pid", 0, 0 },
+	{ "kube-reserved", PIN_OPT_STRINGS, 0, NULL,
+	    "the same for Pintle's own processes", 0, 0 },
+	{ "reserved-cpus", PIN_OPT_STRING, 0, NULL,
+	    "CPUs that no container gets exclusively: \"0-1\"; replaces cpu "
+	    "in the two lists above", 0, 0 },
+	{ "reserved-memory", PIN_OPT_STRINGS, 0, NULL,
+	    "the NUMA nodes that reserved memory is on: \"0:memory=1Gi\"",
+	    0, 0 },
+	{ "pod-max-pids", PIN_OPT_INT, 0, "0",
+	    "processes and threads in one pod; 0: no limit", 0, PIDS_MAX },
+	{ "swap-behavior", PIN_OPT_STRING, 0, "NoSwap",
+	    "or LimitedSwap: Burstable pods get a share of the swap", 0, 0 },
+	{ "cpu-manager-policy", PIN_OPT_STRING, 0, "none",
+	    "or static: Guaranteed pods get whole CPUs exclusively", 0, 0 },
+	{ "cpu-manager-policy-options", PIN_OPT_STRINGS, 0, NULL,
+	    "full-pcpus-only, strict-cpu-reservation", 0, 0 },
+	{ "memory-manager-policy", PIN_OPT_STRING, 0, "None",
+	    "or Static: memory of Guaranteed pods is bound to NUMA nodes",
+	    0, 0 },
+	{ "topology-manager-policy", PIN_OPT_STRING, 0, "none",
+	    "or best-effort, restricted, single-numa-node: how strictly CPUs, "
+	    "memory and devices are aligned", 0, 0 },
+	{ "topology-manager-scope", PIN_OPT_STRING, 0, "container",
+	    "or pod: what is aligned as a unit", 0, 0 },
+	{ "pod-resources", PIN_OPT_PATH, 0, NULL,
+	    "folder for the socket of the PodResources API; clients look in "
+	    "/var/lib/kubelet/pod-resources; default: not served", 0, 0 },
+	{ "cdi-specs", PIN_OPT_STRINGS, 0, "/etc/cdi, /var/run/cdi",
+	    "folders that describe CDI devices; later ones take precedence",
+	    0, 0 },
 	{ "manifests", PIN_OPT_PATH, 0, NULL,
 	    "folder whose pods this node runs, with or without an API server",
 	    0, 0 },
@@ -192,6 +227,7 @@ pin__kubelet_check(const struct pin_conf *c, struct pin_report *r)
 	const char *listen = pin_conf_string(c, "listen"), *bad = "";
 	struct pin_err err = PIN_ERR_INIT;
 	struct pin_kubelet_config k;
+	struct resources_config resources;
 	uint32_t before = r->errors, i;
 	struct pin_addr addr;
 	size_t at;
@@ -214,6 +250,7 @@ pin__kubelet_check(const struct pin_conf *c, struct pin_report *r)
 			    "in eviction-soft-grace-period",
 			    signals[k.thresholds[i].signal]);
 	pin__kubelet_pods_check(c, r);
+	resources_config_read(c, &resources, r);
 	return (r->errors == before ? PIN_OK : PIN_ECONFIG);
 }
 

@@ -12,6 +12,7 @@
 
 #include "core/kubelet/shutdown.h"
 #include "core/kubelet/pressure.h"
+#include "core/kubelet/resources/resources.h"
 #include "lib/resources/request.h"
 
 #define PORTS_MAX	256		/* host ports of one pod */
@@ -167,7 +168,7 @@ pod_admit(struct kpod *pod, char reason[64], struct pin_err *err)
 	int64_t has[KRES__COUNT];
 	int rc = PIN_OK;
 
-	machine_has(pod->k, has);
+	resources_allocatable(pod->k, has);
 	count_up(pod->obj, pod->uses);
 	collect_ports(pod);
 	note_disk_limits(pod);
@@ -194,7 +195,7 @@ pod_admit_resize(struct kpod *pod, const struct pin_obj *want,
 	const struct kpod *p;
 	int i, rc = PIN_OK;
 
-	machine_has(pod->k, has);
+	resources_allocatable(pod->k, has);
 	count_up(want, uses);
 	pthread_mutex_lock(&pod->k->lock);
 	for (p = pod->k->pods; p != NULL; p = p->next)

@@ -4,6 +4,7 @@
  * and moved there: a directory that is in its place is finished.
  * Work pool. Contract: empty.h. */
 #include "core/kubelet/empty.h"
+#include "core/kubelet/resources/resources.h"
 #include "core/kubelet/subpath.h"
 
 #include <sys/stat.h>
@@ -25,44 +26,44 @@ empty_refuse(const struct kpod *pod, pin_node v, struct pin_err *err)
 {
 	struct pin_str medium = medium_of(pod, v), name = pin_obj_str(
 	    pod->obj, pin_obj_get(pod->obj, v, "name"));
+	int is_huge = pin_str_prefix(medium, "HugePages");
+	const char *why;
 
-	if (medium.len == 0 || (pin_str_is(medium, "Memory") &&
-	    empty_os_memory()))
+	if (medium.len == 0)
+		return (PIN_OK);
+	if (!is_huge && !pin_str_is(medium, "Memory"))
+		why = "this node has none";
+	else if (is_huge && resources_medium_page_size(pod, medium) == 0)
+		why = "it must match exactly one page size that the pod "
+		    "requests";
+	else if (!empty_os_memory())
+		why = "it takes an agent that is root, on Linux";
+	else
 		return (PIN_OK);
 	return (pin_err_set(err, PIN_EINVALID, "volume \"" PIN_SFMT
 	    "\": emptyDir.medium " PIN_SFMT ": %s", PIN_SARG(name),
-	    PIN_SARG(medium), pin_str_is(medium, "Memory") ? "it takes an "
-	    "agent that is root, on Linux" : "this node has none"));
+	    PIN_SARG(medium), why));
 }
 
 /* ---- in memory --------------------------------------------------------- */
 
-/* The pod's memory, when each of its containers has a limit; else 0. */
 static int64_t
-pod_memory(const struct kpod *pod)
+size_limit(const struct kpod *pod, pin_node v)
 {
-	int64_t sum = 0, one;
-	uint32_t i;
+	pin_node limit = pin_obj_at(pod->obj, v, "emptyDir", "sizeLimit", NULL);
 
-	for (i = 0; i < pod->n; i++) {
-		one = container_limit(pod, &pod->c[i], "memory", 0);
-		if (one <= 0)
-			return (0);
-		if (!pod->c[i].init)
-			sum += one;
-	}
-	return (sum);
+	return (pod_quantity(pod, limit, 0));
 }
 
 static int64_t
 size_of(const struct kpod *pod, pin_node v)
 {
-	int64_t of[2] = { pod_quantity(pod, pin_obj_at(pod->obj, v,
-	    "emptyDir", "sizeLimit", NULL), 0), pod_memory(pod) };
+	int64_t of[2] = { size_limit(pod, v),
+	    resources_pod_limit(pod, "memory") };
 	int64_t has[KRES__COUNT], size;
 	size_t i;
 
-	machine_has(pod->k, has);
+	resources_allocatable(pod->k, has);
 	size = has[KRES_MEMORY];
 	for (i = 0; i < PIN_LEN(of); i++)
 		if (of[i] > 0 && (size == 0 || of[i] < size))
@@ -97,11 +98,16 @@ empty_make(const struct kpod *pod, pin_node v, const char *dir, int64_t gid,
 {
 	uint32_t mode = gid >= 0 ? 02777 : 0777;
 	int rc = place(dir, mode, gid, err);
+	int64_t page_size, size;
 
 	if (rc != PIN_OK || medium_of(pod, v).len == 0)
 		return (rc);
-	return (empty_os_mount(dir, size_of(pod, v), mode, gid) == 0 ?
-	    PIN_OK : pin_err_os(err, PIN_EIO, errno, "tmpfs at %s", dir));
+	page_size = resources_medium_page_size(pod, medium_of(pod, v));
+	size = page_size > 0 ? size_limit(pod, v) : size_of(pod, v);
+	if (empty_os_mount(dir, size, page_size, mode, gid) == 0)
+		return (PIN_OK);
+	return (pin_err_os(err, PIN_EIO, errno, "%s at %s",
+	    page_size > 0 ? "hugetlbfs" : "tmpfs", dir));
 }
 
 int
@@ -111,7 +117,7 @@ empty_secret(const char *dir, struct pin_err *err)
 	int is_new = stat(dir, &st) != 0, rc = dirs_make(dir, 0755, err);
 
 	if (rc != PIN_OK || !is_new || !empty_os_memory() ||
-	    empty_os_mount(dir, 0, 0755, -1) == 0)
+	    empty_os_mount(dir, 0, 0, 0755, -1) == 0)
 		return (rc);
 	rc = pin_err_os(err, PIN_EIO, errno, "tmpfs at %s", dir);
 	(void)rmdir(dir);

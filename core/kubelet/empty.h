@@ -22,8 +22,9 @@ void	empty_release(const char *dir);
 
 /* empty_linux.c, empty_bsd.c. Does the agent have memory to mount? */
 int	empty_os_memory(void);
-/* 0, also when it is mounted already; else negative, with errno. */
-int	empty_os_mount(const char *dir, int64_t size, uint32_t mode,
-	    int64_t gid);
+/* 0, also when it is mounted already; else negative, with errno. page_size
+ * is that of huge pages, or 0 for ordinary memory. */
+int	empty_os_mount(const char *dir, int64_t size, int64_t page_size,
+	    uint32_t mode, int64_t gid);
 
 #endif

@@ -13,10 +13,12 @@ empty_os_memory(void)
 }
 
 int
-empty_os_mount(const char *dir, int64_t size, uint32_t mode, int64_t gid)
+empty_os_mount(const char *dir, int64_t size, int64_t page_size, uint32_t mode,
+    int64_t gid)
 {
 	(void)dir;
 	(void)size;
+	(void)page_size;
 	(void)mode;
 	(void)gid;
 	errno = ENOTSUP;

@@ -30,9 +30,11 @@ is_mounted(const char *dir)
 }
 
 int
-empty_os_mount(const char *dir, int64_t size, uint32_t mode, int64_t gid)
+empty_os_mount(const char *dir, int64_t size, int64_t page_size, uint32_t mode,
+    int64_t gid)
 {
-	char options[96];
+	const char *type = page_size > 0 ? "hugetlbfs" : "tmpfs";
+	char options[128];
 	int n;
 
 	if (is_mounted(dir))
@@ -41,8 +43,11 @@ empty_os_mount(const char *dir, int64_t size, uint32_t mode, int64_t gid)
 	if (size > 0)
 		n += snprintf(options + n, sizeof(options) - (size_t)n,
 		    ",size=%lld", (long long)size);
+	if (page_size > 0)
+		n += snprintf(options + n, sizeof(options) - (size_t)n,
+		    ",pagesize=%lld", (long long)page_size);
 	if (gid >= 0)
 		(void)snprintf(options + n, sizeof(options) - (size_t)n,
 		    ",gid=%lld", (long long)gid);
-	return (mount("tmpfs", dir, "tmpfs", 0, options));
+	return (mount(type, dir, type, 0, options));
 }

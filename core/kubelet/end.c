@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "core/kubelet/care.h"
-#include "core/kubelet/devices.h"
 #include "core/kubelet/image_volume.h"
 
 #define S_NS	(1000 * MS_NS)
@@ -172,8 +171,6 @@ pod_sweep(struct kpod *pod)
 		rc = tree_remove(path, &err);
 	if (rc == PIN_OK)
 		image_volumes_leave(pod);
-	if (rc == PIN_OK)
-		devices_take_back(pod);
 	if (rc != PIN_OK) {
 		pin_log(pod->k->host, PIN_LOG_WARN, "pod %s/%s: %s", pod->ns,
 		    pod->name, err.text);

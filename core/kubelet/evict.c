@@ -11,6 +11,7 @@
 #include "core/kubelet/figures.h"
 #include "core/kubelet/pressure.h"
 #include "lib/quantity/quantity.h"
+#include "lib/resources/request.h"
 
 /* How a pod stands with what there is too little of. */
 struct standing {
@@ -100,6 +101,19 @@ by_standing(const void *one, const void *two)
 	return (a->beyond > b->beyond ? -1 : a->beyond < b->beyond);
 }
 
+/* With spec.resources and the overhead, which no container shows. */
+static int64_t
+memory_request(const struct pin_obj *pod)
+{
+	struct amount room[SCHED_POD_RESOURCES_MAX];
+	struct amounts amounts = { .ext = room };
+	struct names names = { 0 };
+
+	request_of(&names, pod, &amounts);
+	names_fini(&names);
+	return (amounts.memory);
+}
+
 static void
 measure(const struct figures *f, uint32_t signal, struct standing *s)
 {
@@ -112,6 +126,8 @@ measure(const struct figures *f, uint32_t signal, struct standing *s)
 			used += v > 0 ? v : 0;
 			asked += asked_by(&f->containers[i], signal);
 		}
+	if (signal == PIN_SIGNAL_MEMORY)
+		asked = memory_request(f->pods[s->pod].object);
 	s->is_beyond = signal != PIN_SIGNAL_PID && used > asked;
 	s->priority = number_at(f->pods[s->pod].object, "priority", 0);
 	s->beyond = used - asked;

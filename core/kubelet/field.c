@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "core/host/addrs.h"
-#include "core/kubelet/kubelet_int.h"
+#include "core/kubelet/resources/resources.h"
 #include "lib/quantity/quantity.h"
 
 void
@@ -142,15 +142,18 @@ container_request(const struct kpod *pod, const struct kcontainer *c,
 	    "requests", what, NULL), milli));
 }
 
-/* A limit that is not set is what the node has. */
+/* A limit that is not set is the pod's, else what the node has for pods. */
 static void
 limit_default(const struct kpod *pod, struct pin_str what,
     struct pin_quantity *q)
 {
 	int64_t has[KRES__COUNT];
 	int cpu = pin_str_is(what, "cpu");
+	int64_t of_pod = resources_pod_level_limit(pod, cpu ? "cpu" : "memory");
 
-	machine_has(pod->k, has);
+	resources_allocatable(pod->k, has);
+	if (of_pod > 0)
+		has[cpu ? KRES_CPU : KRES_MEMORY] = of_pod;
 	pin_quantity_set(q, cpu ? has[KRES_CPU] : pin_str_is(what, "memory") ?
 	    has[KRES_MEMORY] : pin_str_is(what, "ephemeral-storage") ?
 	    has[KRES_STORAGE] : 0, cpu ? -3 : 0, PIN_QUANTITY_DECIMAL_SI);

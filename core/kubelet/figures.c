@@ -235,8 +235,7 @@ measure_volume(struct figures *f, struct figure_pod *p, pin_node volume)
 	v->claim = pin_obj_str(o, pin_obj_at(o, volume,
 	    "persistentVolumeClaim", "claimName", NULL));
 	v->is_empty_dir = empty != 0;
-	v->is_memory = pin_str_is(pin_obj_str(o, pin_obj_get(o, empty,
-	    "medium")), "Memory");
+	v->is_memory = pin_obj_str(o, pin_obj_get(o, empty, "medium")).len > 0;
 	v->limit = quantity(o, pin_obj_get(o, empty, "sizeLimit"), 0);
 	snprintf(path, sizeof(path), "%s/pods/%s/volumes/" PIN_SFMT,
 	    f->k->data, p->uid, PIN_SARG(v->name));

@@ -14,7 +14,7 @@
 #include "core/host/addrs.h"
 #include "core/kubelet/folders.h"
 #include "core/kubelet/figures.h"
-#include "core/kubelet/devices.h"
+#include "core/kubelet/devices/devices.h"
 #include "core/kubelet/identity.h"
 #include "core/kubelet/images.h"
 #include "core/kubelet/kubelet_int.h"
@@ -23,6 +23,7 @@
 #include "core/kubelet/needs.h"
 #include "core/kubelet/networks.h"
 #include "core/kubelet/pulls.h"
+#include "core/kubelet/resources/resources.h"
 #include "core/kubelet/shutdown.h"
 #include "core/kubelet/pressure.h"
 #include "core/kubelet/subpath.h"
@@ -173,6 +174,8 @@ kubelet_open(const struct kubelet_opts *o, struct kubelet **out,
 		rc = pulls_open(k, &images, err);
 	}
 	if (rc == PIN_OK)
+		rc = resources_open(k, err);
+	if (rc == PIN_OK)
 		rc = networks_start(k, err);
 	if (rc == PIN_OK)
 		rc = shutdown_open(k, err);
@@ -187,8 +190,10 @@ kubelet_open(const struct kubelet_opts *o, struct kubelet **out,
 	if (rc != PIN_OK)
 		return (rc);
 	rc = pin_loop_start(k->loop, err);
-	if (rc == PIN_OK)
+	if (rc == PIN_OK) {
 		devices_open(k);
+		podresources_open(k);
+	}
 	/* Before the first status, which says where logs are. */
 	if (rc == PIN_OK)
 		rc = serve_open(k, o, err);
@@ -263,6 +268,7 @@ kubelet_close(struct kubelet **out)
 	if (k->serve != NULL)
 		blocked = serve_close(k);
 	devices_hush(k);
+	podresources_close(k);
 	if (k->running)
 		close_client(k);
 	else
@@ -293,6 +299,7 @@ kubelet_close(struct kubelet **out)
 		rates_close(&k->rates);
 	}
 	devices_close(k);
+	resources_close(k);
 	node_free(k);
 	free(k->images);
 	if (k->tls != NULL)

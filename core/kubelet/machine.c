@@ -15,10 +15,11 @@
 
 #include "core/host/addrs.h"
 #include "core/kubelet/images.h"
-#include "core/kubelet/devices.h"
+#include "core/kubelet/resources/resources.h"
 #include "core/kubelet/shutdown.h"
 #include "core/kubelet/pressure.h"
 #include "core/kubelet/userns.h"
+#include "core/kubelet/usage.h"
 #include "core/kubelet/version.h"
 #include "core/os.h"
 #include "lib/timefmt/timefmt.h"
@@ -84,6 +85,19 @@ line_of(const struct kubelet *k, const char *path, const char *key, char *out,
 }
 
 static void
+write_swap(struct pin_out *o)
+{
+	struct usage usage;
+
+	usage_os_read(&usage);
+	if (usage.swap_total > 0)
+		pin_out_printf(o, ",\"swap\":{\"capacity\":%lld}",
+		    (long long)usage.swap_total);
+	else
+		pin_out_cstr(o, ",\"swap\":null");
+}
+
+static void
 info(const struct kubelet *k, struct pin_out *o)
 {
 	char machine[64], boot[64], image[128], os[64];
@@ -104,6 +118,7 @@ info(const struct kubelet *k, struct pin_out *o)
 	    machine, machine, boot, u.release);
 	pin_json_quote(o, (struct pin_str){ image[0] != '\0' ? image :
 	    u.sysname, strlen(image[0] != '\0' ? image : u.sysname) });
+	write_swap(o);
 	pin_out_printf(o, ",\"containerRuntimeVersion\":\"%s://1.0\","
 	    "\"kubeletVersion\":\"%s\",\"kubeProxyVersion\":\"\","
 	    "\"operatingSystem\":\"%s\",\"architecture\":\"%s\"}",
@@ -123,25 +138,6 @@ machine_has(const struct kubelet *k, int64_t out[KRES__COUNT])
 	    0;
 	out[KRES_STORAGE] = statvfs(k->data, &v) == 0 ? (int64_t)v.f_blocks *
 	    (int64_t)v.f_frsize / 1024 * 1024 : 0;
-}
-
-static void
-resources(const struct kubelet *k, struct pin_out *o)
-{
-	int64_t has[KRES__COUNT];
-	int i;
-
-	machine_has(k, has);
-	for (i = 0; i < 2; i++) {
-		pin_out_printf(o, "%s\"%s\":{\"cpu\":\"%lld\","
-		    "\"ephemeral-storage\":\"%lldKi\",\"memory\":\"%lldKi\","
-		    "\"pods\":\"%d\"", i > 0 ? "," : "", i > 0 ?
-		    "allocatable" : "capacity", (long long)has[KRES_CPU] /
-		    1000, (long long)has[KRES_STORAGE] / 1024,
-		    (long long)has[KRES_MEMORY] / 1024, KUBELET_PODS_MAX);
-		devices_write(k, i, o);
-		pin_out_char(o, '}');
-	}
 }
 
 static void
@@ -200,7 +196,7 @@ machine_status(const struct kubelet *k, int64_t ready_since_s,
 	char ip[64];
 	uint32_t i;
 
-	resources(k, o);
+	resources_write(k, o);
 	pin_out_cstr(o, ",\"addresses\":[");
 	for (i = 0; i < k->nips && i < 1; i++) {
 		pin_addr_ip(&k->ips[i], ip);

@@ -17,6 +17,7 @@
 #include "core/kubelet/kubelet_int.h"
 #include "core/kubelet/networks.h"
 #include "core/kubelet/sandbox.h"
+#include "core/kubelet/resources/resources.h"
 #include "lib/timefmt/timefmt.h"
 
 #define NS	INT64_C(1000000000)
@@ -381,6 +382,7 @@ on_event(struct informer_user *u, const struct informer_event *ev)
 
 	pin_buf_put(&n->object);
 	if (ev->type == INFORMER_DELETED || e == NULL) {
+		resources_node_changed(n->k, NULL);
 		n->uid[0] = '\0';
 		n->ready_since_s = 0;
 		if (n->is_registered)
@@ -390,6 +392,7 @@ on_event(struct informer_user *u, const struct informer_event *ev)
 	}
 	n->object = pin_buf_get(e->buf);
 	note_pod_cidrs(n, ev->object);
+	resources_node_changed(n->k, ev->object);
 	(void)str_copy(n->uid, sizeof(n->uid), pin_obj_str(ev->object,
 	    pin_obj_at(ev->object, pin_obj_root(ev->object), "metadata",
 	    "uid", NULL)));

@@ -14,6 +14,7 @@
 #include "core/kubelet/manifests.h"
 #include "core/kubelet/needs.h"
 #include "core/kubelet/networks.h"
+#include "core/kubelet/resources/resources.h"
 #include "core/kubelet/tokens.h"
 
 /* ---- workers ----------------------------------------------------- */
@@ -218,6 +219,7 @@ orphan_dir(void *arg, const char *name)
 
 	if (is_pod(k, name, strlen(name)))
 		return (0);
+	resources_release(k, name);
 	snprintf(path, sizeof(path), "%s/pods/%s", k->data, name);
 	if (tree_remove(path, NULL) == PIN_OK)
 		image_volumes_release(k, name);

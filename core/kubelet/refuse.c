@@ -8,11 +8,11 @@
 #include <string.h>
 
 #include "core/kubelet/care.h"
-#include "core/kubelet/devices.h"
 #include "core/kubelet/empty.h"
+#include "core/kubelet/resources/resources.h"
 
 static const char *const pod_absent[] = {
-	"resourceClaims", "resources", NULL
+	"resourceClaims", NULL
 };
 
 static const char *const container_absent[] = {
@@ -77,8 +77,6 @@ refuse_container(const struct kpod *pod, const struct kcontainer *c,
     struct pin_err *err)
 {
 	const struct pin_obj *o = pod->obj;
-	struct pin_str key;
-	pin_node n;
 	size_t i;
 
 	for (i = 0; container_absent[i] != NULL; i++)
@@ -86,16 +84,6 @@ refuse_container(const struct kpod *pod, const struct kcontainer *c,
 			return (pin_err_set(err, PIN_EINVALID, "container "
 			    "%s: %s is not supported by this node", c->name,
 			    container_absent[i]));
-	for (n = pin_obj_first(o, pin_obj_at(o, c->spec, "resources",
-	    "limits", NULL)); n != 0; n = pin_obj_next(o, n)) {
-		key = pin_obj_key(o, n);
-		if (!pin_str_is(key, "cpu") && !pin_str_is(key, "memory") &&
-		    !pin_str_is(key, "ephemeral-storage") &&
-		    !devices_know(pod->k, key))
-			return (pin_err_set(err, PIN_EINVALID, "container "
-			    "%s: this node has no " PIN_SFMT, c->name,
-			    PIN_SARG(key)));
-	}
 	return (refuse_commands(pod, c, err));
 }
 
@@ -122,7 +110,9 @@ pod_refuse(const struct kpod *pod, struct pin_err *err)
 		return (pin_err_set(err, PIN_EINVALID, "spec.os.name "
 		    PIN_SFMT " is not this node's", PIN_SARG(pin_obj_str(o,
 		    os))));
-	rc = refuse_volumes(pod, spec, err);
+	rc = resources_refuse(pod, err);
+	if (rc == PIN_OK)
+		rc = refuse_volumes(pod, spec, err);
 	for (i = 0; i < pod->n && rc == PIN_OK; i++)
 		rc = refuse_container(pod, &pod->c[i], err);
 	return (rc);

@@ -7,12 +7,12 @@
  * says so.
  * Work pool, one at a time a pod; no file: an agent that comes later finds in
  * the status what containers have. Contract: Kubernetes' "Resize CPU and Memory
- * Resources assigned to Containers"; docs/node.md, "Resizing". */
+ * Resources assigned to Containers"; docs/resources.md, "Resizing". */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/kubelet/kubelet_int.h"
+#include "core/kubelet/resources/resources.h"
 #include "lib/quantity/quantity.h"
 #include "lib/timefmt/timefmt.h"
 
@@ -216,6 +216,8 @@ give(struct kpod *pod)
 		rc = pin_err_set(&err, PIN_ELIMIT, "the runtime %s cannot "
 		    "change what runs", pod->rt_name);
 	if (rc == PIN_OK)
+		rc = resources_check_resize(pod, &err);
+	if (rc == PIN_OK)
 		rc = pod_admit_resize(pod, w, &err);
 	if (rc != PIN_OK) {
 		hold_off(pod, &err, rc);
@@ -280,10 +282,7 @@ restart(struct kpod *pod, struct kcontainer *c)
 static int
 change(struct kpod *pod, struct kcontainer *c, struct pin_err *err)
 {
-	struct pin_container_limits l = { .size = sizeof(l),
-	    .cpu_milli = container_limit(pod, c, "cpu", 1),
-	    .memory = container_limit(pod, c, "memory", 0),
-	    .cpu_request = container_request(pod, c, "cpu", 1) };
+	struct pin_container_limits l;
 	struct pin_obj *holds = NULL;
 	int rc = PIN_OK, restarts;
 
@@ -294,6 +293,7 @@ change(struct kpod *pod, struct kcontainer *c, struct pin_err *err)
 		return (err->code);
 	restarts = wants_restart(pod, c, holds);
 	pin_obj_free(&holds);
+	resources_of_container(pod, c, &l);
 	if (restarts)
 		restart(pod, c);
 	else
@@ -307,6 +307,7 @@ change_all(struct kpod *pod, struct pin_err *err)
 {
 	int done = 1;
 
+	(void)resources_resize_pod(pod, NULL);	/* the second call reports */
 	for (uint32_t i = 0; i < pod->n; i++) {
 		struct kcontainer *c = &pod->c[i];
 
@@ -320,7 +321,7 @@ change_all(struct kpod *pod, struct pin_err *err)
 		free(c->holds);
 		c->holds = NULL;
 	}
-	return (done);
+	return (done && resources_resize_pod(pod, err) == PIN_OK);
 }
 
 void

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/kubelet/pages.h"
+#include "core/kubelet/resources/resources.h"
 #include "lib/metrics/metrics.h"
 
 #define PAGE_MAX	((size_t)64 << 20)
@@ -122,7 +123,9 @@ say_config(const struct serve *sv, struct exchange *ex)
 	struct pin_out o;
 
 	pin_out_init(&o, NULL, PAGE_MAX);
-	pin_out_printf(&o, "{\"kubeletconfig\":{\"port\":%u,"
+	pin_out_cstr(&o, "{\"kubeletconfig\":{");
+	resources_write_config(k, &o);
+	pin_out_printf(&o, "\"port\":%u,"
 	    "\"authentication\":{\"x509\":{},\"webhook\":{\"enabled\":true,"
 	    "\"cacheTTL\":\"2m0s\"},\"anonymous\":{\"enabled\":false}},"
 	    "\"authorization\":{\"mode\":\"Webhook\",\"webhook\":{"

@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/kubelet/devices.h"
+#include "core/kubelet/devices/devices.h"
+#include "core/kubelet/resources/resources.h"
 #include "core/kubelet/subpath.h"
 
 void
@@ -338,9 +339,6 @@ container_start(struct kpod *pod, struct kcontainer *c, struct pin_err *err)
 	pc.netns = pod->net.netns[0] != '\0' ? pod->net.netns : NULL;
 	pc.host_network = pc.netns == NULL;
 	pc.userns = pod->userns;
-	pc.cpu_milli = container_limit(pod, c, "cpu", 1);
-	pc.memory = container_limit(pod, c, "memory", 0);
-	pc.cpu_request = container_request(pod, c, "cpu", 1);
 	pc.oom_score = container_oom_score(pod, c);
 	pc.devices = gifts->node;
 	pc.ndevices = gifts->nnodes;
@@ -348,7 +346,7 @@ container_start(struct kpod *pod, struct kcontainer *c, struct pin_err *err)
 	pc.spec = c->spec;
 	/* Before its log is there to be followed. */
 	pod_say_runs(pod, c);
-	rc = pod->rt->start(pod->rt_self, &pc, err);
+	rc = resources_start(pod, c, &pc, err);
 out:
 	words_free(cmd);
 	words_free(args);

@@ -15,6 +15,7 @@
 #include "core/kubelet/care.h"
 #include "core/kubelet/needs.h"
 #include "core/kubelet/pull.h"
+#include "core/kubelet/resources/resources.h"
 #include "core/kubelet/shutdown.h"
 #include "core/kubelet/pressure.h"
 #include "core/kubelet/sandbox.h"
@@ -652,6 +653,8 @@ run(struct kpod *pod)
 	evict_take(pod);
 	if (!pod->admitted && pod->failed[0] == '\0' && !admit(pod))
 		return;
+	if (pod->failed[0] == '\0' && !resources_admit(pod))
+		return;
 	if (check_finished(pod))
 		return;
 	pod_resize(pod);
@@ -690,4 +693,6 @@ pod_sync(struct kpod *pod)
 		status_write(pod);
 		evict_clear(pod);
 	}
+	if (pod->finished)
+		resources_release(pod->k, pod->uid);
 }

@@ -188,15 +188,15 @@ wait_for 20 gives Running field init .status.phase
 is 'the init container came first' "$(k logs init -c i)" first
 
 # ---- by name ----------------------------------------------------------------
-pod bad 'sleep 100' 'resources: {limits: {cpu: "1"}}'
+pod bad 'sleep 100' 'resourceClaims: [{name: c, resourceClaimName: c}]'
 WAITS='.status.containerStatuses[0].state.waiting'
 READY='.status.conditions[?(@.type=="Ready")]'
 wait_for 20 gives Unsupported field bad "$WAITS.reason"
 is 'a pod that asks too much waits' "$(field bad .status.phase)" Pending
 like 'it says for what' "$(field bad "$WAITS.message")" \
-    '*spec.resources is not supported by this node*'
+    '*spec.resourceClaims is not supported by this node*'
 like '... in its condition, too' "$(field bad "$READY.message")" \
-    '*spec.resources is not supported by this node*'
+    '*spec.resourceClaims is not supported by this node*'
 k run noargs --image=host --overrides \
     "{\"spec\":{\"nodeName\":\"$NODE\"}}" > /dev/null 2>&1
 says() { # POD PATTERN: an event of it says so

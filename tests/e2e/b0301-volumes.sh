@@ -186,7 +186,7 @@ E
 WAITS='.status.containerStatuses[0].state.waiting'
 wait_for 20 gives Unsupported field huge "$WAITS.reason"
 like 'another medium is refused' "$(field huge "$WAITS.message")" \
-    '*emptyDir.medium HugePages: this node has none*'
+    '*emptyDir.medium HugePages: it must match exactly one page size*'
 
 pod last << 'E'
 hostname: me

@@ -5,6 +5,7 @@
 # restart, later, never; what may not change; an agent that comes later.
 . tests/lib/e2e.sh
 . tests/lib/specpods.sh
+. tests/lib/resources.sh
 need_kubectl
 need_root 'the runtime oci'
 need_cmd crun
@@ -32,20 +33,8 @@ resize() { # NAME RESOURCES
 	k patch pod "$1" --subresource resize -p \
 	    "{\"spec\":{\"containers\":[{\"name\":\"c\",\"resources\":$2}]}}"
 }
-group() { # POD FILE-OF-V2 FILE-OF-V1: what its cgroup says
-	g_id=$(of "pod/$1" "$c0.containerID")
-	for g_d in /sys/fs/cgroup/pintle-*/ /sys/fs/cgroup/memory/pintle-*/ \
-	    /sys/fs/cgroup/cpu/pintle-*/ /sys/fs/cgroup/cpu,cpuacct/pintle-*/
-	do
-		for g_f in "$2" "$3"; do
-			[ -r "$g_d${g_id##*/}/$g_f" ] || continue
-			cut -d' ' -f1 "$g_d${g_id##*/}/$g_f"
-			return
-		done
-	done
-}
-memory() { group "$1" memory.max memory.limit_in_bytes; }
-quota() { group "$1" cpu.max cpu.cfs_quota_us; }
+memory() { memory_limit "$1" "*-c-$(of "pod/$1" "$c0.restartCount")"; }
+quota() { cpu_quota "$1" "*-c-$(of "pod/$1" "$c0.restartCount")"; }
 
 for r in $R; do
 	pod "$r" "$r" '{requests: {cpu: 20m, memory: 20Mi},

@@ -5,6 +5,7 @@
 # given away, one that falls ill, another agent, the end of the plugin.
 . tests/lib/e2e.sh
 . tests/lib/specpods.sh
+. tests/lib/resources.sh
 need_kubectl
 need_root 'the runtime oci'
 need_cmd crun
@@ -42,16 +43,7 @@ is 'a variable' "$(k exec one -- sh -c "echo \$DEVICES")" first,
 ok 'a device' k exec one -- sh -c 'test -c /dev/given && echo x > /dev/given'
 ok 'a mount' k exec one -- test -f /given/passwd
 # Another agent knows who has what.
-agent() {
-	pgrep -P "$UP_PID" -f 'pintle kubelet'
-}
-was=$(agent)
-kill -9 "$was"
-other() {
-	[ -n "$(agent)" ] && [ "$(agent)" != "$was" ] &&
-	    curl -s --unix-socket "$DATA/run/kubelet.sock" http://x/healthz
-}
-wait_for 10 other
+kill_agent
 pod two 1
 ready two
 is 'the other one' "$(k exec two -- sh -c "echo \$DEVICES")" second,

@@ -3,20 +3,24 @@
  * device_plugin -- what device plugins say, read; and, as `device_plugin DIR`,
  * a plugin itself, for tests of a whole node: two devices example.com/null, of
  * which the second falls ill when DIR/ill is there. It ends with DIR/end.
- * Contract: core/kubelet/devices.h; device plugin API v1beta1. */
+ * With DIR/options it prefers the second device, names a CDI device and wants
+ * PreStartContainer, which fails while DIR/busy exists. With DIR/far the second
+ * device is on another NUMA node.
+ * Contract: core/kubelet/devices/devices.h; device plugin API v1beta1. */
 #include <sys/stat.h>
 
 #include <string.h>
 #include <unistd.h>
 
 #include "core/host/real.h"
-#include "core/kubelet/devices.h"
+#include "core/kubelet/devices/devices.h"
 #include "core/net/grpc/grpc.h"
 #include "core/net/grpc/wire.h"
 #include "core/net/http/server.h"
 #include "tap.h"
 
 #define MESSAGE_MAX	4096
+#define SERVICE		"/v1beta1.DevicePlugin/"
 
 /* ---- messages ------------------------------------------------------------ */
 
@@ -36,7 +40,7 @@ put_pair(struct pin_out *o, uint32_t number, const char *a, const char *b,
 }
 
 static void
-put_answer(struct pin_out *o, const char *ids)
+put_answer(struct pin_out *o, const char *ids, int with_cdi)
 {
 	struct pin_out one;
 
@@ -44,8 +48,25 @@ put_answer(struct pin_out *o, const char *ids)
 	put_pair(&one, 1, "DEVICES", ids, NULL);
 	put_pair(&one, 2, "/given", "/etc", NULL);
 	put_pair(&one, 3, "/dev/given", "/dev/null", "rw");
+	if (with_cdi)
+		put_pair(&one, 5, "example.com/zero=z", "", NULL);
 	wire_put_text(o, 1, (struct pin_str){ one.p, one.len });
 	pin_out_fini(&one);
+}
+
+static void
+check_refused(struct gifts *g, const char *edits, const char *message)
+{
+	struct pin_host *host = pin_host_real();
+	struct pin_err err = PIN_ERR_INIT;
+	char path[KUBELET_PATH_MAX], text[256];
+
+	snprintf(path, sizeof(path), "%s/x.yaml", tap_tmp());
+	snprintf(text, sizeof(text),
+	    "{kind: v/x, devices: [{name: a, containerEdits: {%s}}]}", edits);
+	CHECK_INT(pin_path_replace(host, path, text, strlen(text), 0, &err), 0);
+	CHECK_INT(cdi_resolve(host, tap_tmp(), "v/x=a", g, &err), PIN_EINVALID);
+	CHECK(strstr(err.text, message) != NULL);
 }
 
 static void
@@ -57,7 +78,7 @@ test_gifts(void)
 
 	pin_out_init(&o, NULL, MESSAGE_MAX);
 	CASE("an answer is read") {
-		put_answer(&o, "a");
+		put_answer(&o, "a", 0);
 		CHECK_INT(gifts_read(&g, (struct pin_str){ o.p, o.len },
 		    &err), PIN_OK);
 		CHECK_UINT(g.nenv, 1);
@@ -70,15 +91,23 @@ test_gifts(void)
 		for (size_t n = 1; n < o.len; n++)
 			CHECK(gifts_read(&g, (struct pin_str){ o.p, n },
 			    &err) == PIN_EINVALID);
-	CASE("what cannot be had is named") {
+	CASE("CDI devices are named in a field or in annotations") {
 		pin_out_init(&cdi, NULL, MESSAGE_MAX);
 		put_pair(&cdi, 5, "vendor/x=1", "", NULL);
+		put_pair(&cdi, 4, "cdi.k8s.io/x", "v/x=2,v/x=3", NULL);
 		o.len = 0;
 		wire_put_text(&o, 1, (struct pin_str){ cdi.p, cdi.len });
 		CHECK_INT(gifts_read(&g, (struct pin_str){ o.p, o.len },
-		    &err), PIN_EINVALID);
-		CHECK(strstr(err.text, "CDI") != NULL);
+		    &err), PIN_OK);
+		CHECK_UINT(g.ncdi, 3);
+		CHECK_STR(g.cdi[1], "v/x=2");
 		pin_out_fini(&cdi);
+	}
+	CASE("what cannot be honoured of a CDI device is named") {
+		check_refused(&g, "hooks: [{path: /x}]", "hooks: not supp");
+		check_refused(&g, "env: [NAME]", "env: must be NAME=VALUE");
+		check_refused(&g, "deviceNodes: [7]", "must be absolute");
+		check_refused(&g, "mounts: [{type: tmpfs}]", "only bind");
 	}
 	pin_out_fini(&o);
 	gifts_fini(&g);
@@ -91,7 +120,7 @@ static struct pin_loop *loop;
 static struct http_pool *pool;
 static struct pin_timer timer;
 static struct grpc_call *watcher;
-static int told = -1;			/* how many are well */
+static int told = -1;			/* the state last reported */
 static int asks;			/* registration is under way */
 static void	ask_to_register(void);
 
@@ -123,19 +152,35 @@ is_another_agent(void)
 }
 
 static void
+put_device(struct pin_out *o, const char *id, int is_ill, uint64_t numa_node)
+{
+	size_t device = wire_begin(o, 1), topology, node;
+
+	wire_put_text(o, 1, pin_str(id));
+	wire_put_text(o, 2, pin_str(is_ill ? "Unhealthy" : "Healthy"));
+	topology = wire_begin(o, 3);
+	node = wire_begin(o, 1);
+	if (numa_node != 0)		/* proto3 leaves a zero out */
+		wire_put_number(o, 1, numa_node);
+	wire_end(o, node);
+	wire_end(o, topology);
+	wire_end(o, device);
+}
+
+static void
 look(struct pin_timer *t)
 {
-	int well = is_there("ill") ? 1 : 2;
+	int is_ill = is_there("ill"), is_far = is_there("far");
+	int state = is_ill + 2 * is_far;
 	struct pin_out o;
 
-	if (watcher != NULL && well != told) {
+	if (watcher != NULL && state != told) {
 		pin_out_init(&o, NULL, MESSAGE_MAX);
-		put_pair(&o, 1, "first", "Healthy", NULL);
-		put_pair(&o, 1, "second", well == 2 ? "Healthy" : "Unhealthy",
-		    NULL);
+		put_device(&o, "first", 0, 0);
+		put_device(&o, "second", is_ill, is_far ? 999 : 0);
 		(void)grpc_send(watcher, (struct pin_str){ o.p, o.len });
 		pin_out_fini(&o);
-		told = well;
+		told = state;
 	}
 	if (is_another_agent() || (watcher == NULL && !asks))
 		ask_to_register();
@@ -185,7 +230,7 @@ allocate(void *arg, struct grpc_call *call, struct pin_str message)
 			snprintf(ids + strlen(ids), sizeof(ids) - strlen(ids),
 			    PIN_SFMT ",", PIN_SARG(one.text));
 	pin_out_init(&o, NULL, MESSAGE_MAX);
-	put_answer(&o, ids);
+	put_answer(&o, ids, is_there("options"));
 	(void)grpc_send(call, (struct pin_str){ o.p, o.len });
 	pin_out_fini(&o);
 }
@@ -201,6 +246,59 @@ static void
 allocate_begin(void *arg, struct grpc_call *call)
 {
 	static const struct grpc_hear hear = { allocate, over, NULL };
+
+	grpc_listen(call, &hear, arg);
+}
+
+static void
+options_begin(void *arg, struct grpc_call *call)
+{
+	static const struct grpc_hear hear = { ignore, over, NULL };
+
+	if (!is_there("options")) {
+		grpc_answer(&call, GRPC_UNIMPLEMENTED, "no options");
+		return;
+	}
+	grpc_listen(call, &hear, arg);
+	(void)grpc_send(call, PIN_STR("\x08\x01\x10\x01"));	/* both true */
+}
+
+/* It disregards what is available, which the agent has to notice. */
+static void
+prefer_begin(void *arg, struct grpc_call *call)
+{
+	static const struct grpc_hear hear = { ignore, over, NULL };
+	struct pin_out o;
+	size_t container;
+
+	grpc_listen(call, &hear, arg);
+	pin_out_init(&o, NULL, MESSAGE_MAX);
+	container = wire_begin(&o, 1);
+	wire_put_text(&o, 1, PIN_STR("unknown"));
+	wire_put_text(&o, 1, PIN_STR("second"));
+	wire_end(&o, container);
+	(void)grpc_send(call, (struct pin_str){ o.p, o.len });
+	pin_out_fini(&o);
+}
+
+static void
+pre_start(void *arg, struct grpc_call *call, struct pin_str message)
+{
+	struct pin_str id = wire_get_text(message, 1);
+
+	(void)arg;
+	if (is_there("busy")) {
+		grpc_answer(&call, GRPC_UNAVAILABLE, "busy");
+		return;
+	}
+	fprintf(stderr, "prepared " PIN_SFMT "\n", PIN_SARG(id));
+	(void)grpc_send(call, PIN_STR(""));
+}
+
+static void
+pre_start_begin(void *arg, struct grpc_call *call)
+{
+	static const struct grpc_hear hear = { pre_start, over, NULL };
 
 	grpc_listen(call, &hear, arg);
 }
@@ -248,8 +346,11 @@ static void
 serve(void)
 {
 	static const struct grpc_method methods[] = {
-		{ "/v1beta1.DevicePlugin/ListAndWatch", watch_begin },
-		{ "/v1beta1.DevicePlugin/Allocate", allocate_begin },
+		{ SERVICE "GetDevicePluginOptions", options_begin },
+		{ SERVICE "ListAndWatch", watch_begin },
+		{ SERVICE "GetPreferredAllocation", prefer_begin },
+		{ SERVICE "Allocate", allocate_begin },
+		{ SERVICE "PreStartContainer", pre_start_begin },
 		{ NULL, NULL }
 	};
 	static const struct grpc_service service = { .methods = methods };
@@ -269,7 +370,7 @@ serve(void)
 	    &err) != PIN_OK)
 		BAIL("%s", err.text);
 	pin_loop_post(loop, &msg);
-	WAIT(is_there("end"), 120000);
+	WAIT(is_there("end"), 300000);
 	_exit(0);
 }
 

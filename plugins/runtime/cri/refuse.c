@@ -35,6 +35,9 @@ cri_refuse_container(const struct pin_container *c, struct pin_err *err)
 {
 	if (runtime_stop_signal(c, NULL) != 0)
 		return (refuse(err, "lifecycle.stopSignal"));
+	for (uint32_t i = 0; PIN_HAS(c, hugepages) && i < c->hugepages->n; i++)
+		if (c->hugepages->of[i].limit > 0)
+			return (refuse(err, "resources.limits.hugepages"));
 	for (uint32_t i = 0; i < c->nmounts; i++)
 		if ((runtime_mount_asks(c, i) & RUNTIME_READ_ALL) != 0)
 			return (refuse(err,

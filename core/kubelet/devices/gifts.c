@@ -5,7 +5,7 @@
  * Work pool. Contract: AllocateResponse of the device plugin API v1beta1. */
 #include <string.h>
 
-#include "core/kubelet/devices.h"
+#include "core/kubelet/devices/devices.h"
 #include "core/net/grpc/wire.h"
 
 enum { ENVS = 1, MOUNTS = 2, NODES = 3, ANNOTATIONS = 4, CDI = 5 };
@@ -35,15 +35,29 @@ read_three(struct gifts *g, struct pin_str message, const char *text[3],
 	    NULL);
 }
 
+/* The names are separated by commas. */
+static int
+add_cdi_names(struct gifts *g, const char *names, struct pin_err *err)
+{
+	while (*names != '\0') {
+		size_t len = strcspn(names, ",");
+		const char *name = pin_arena_strndup(g->arena, names, len);
+
+		if (name == NULL || g->ncdi == DEVICE_GIFTS_MAX)
+			return (pin_err_set(err, PIN_EINVALID, "the device "
+			    "plugin names too many CDI devices"));
+		g->cdi[g->ncdi++] = name;
+		names += len + strspn(names + len, ",");
+	}
+	return (PIN_OK);
+}
+
 static int
 read_gift(struct gifts *g, const struct wire *w, struct pin_err *err)
 {
 	const char *text[3];
 	uint64_t number;
 
-	if (w->number == CDI)
-		return (pin_err_set(err, PIN_EINVALID, "the device plugin "
-		    "names a CDI device, and this node has none"));
 	if (g->nenv == DEVICE_GIFTS_MAX || g->nmounts == DEVICE_GIFTS_MAX ||
 	    g->nnodes == DEVICE_GIFTS_MAX)
 		return (pin_err_set(err, PIN_EINVALID, "the device plugin "
@@ -51,6 +65,11 @@ read_gift(struct gifts *g, const struct wire *w, struct pin_err *err)
 	if (!read_three(g, w->text, text, &number))
 		return (pin_err_set(err, PIN_EINVALID, "the device plugin's "
 		    "answer is damaged"));
+	if (w->number == CDI)
+		return (add_cdi_names(g, text[0], err));
+	if (w->number == ANNOTATIONS &&
+	    pin_str_prefix(pin_str(text[0]), "cdi.k8s.io/"))
+		return (add_cdi_names(g, text[1], err));
 	if (w->number == ENVS) {
 		g->env[g->nenv].name = text[0];
 		g->env[g->nenv++].value = text[1];
