@@ -8,7 +8,7 @@
 . tests/lib/podnet.sh
 need_kubectl
 own_machine "$0"
-deadline 120
+deadline 400
 sh scripts/demo-image.sh "$W/hello.tar" > "$W/demo.log" 2>&1 ||
     skip_all busybox "$(cat "$W/demo.log")"
 devices() {

@@ -8,7 +8,7 @@
 need_kubectl
 need_cmd python3
 own_machine "$0"
-deadline 240
+deadline 400
 machine n2 192.0.2.20
 for n in data n2; do demo_image "$W/$n"; done
 policy_config

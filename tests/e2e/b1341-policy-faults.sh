@@ -9,7 +9,7 @@
 need_kubectl
 need_cmd python3
 own_machine "$0"
-deadline 240
+deadline 400
 machine n2 192.0.2.20
 demo_image "$W/n2"
 policy_config

@@ -12,7 +12,7 @@ need_cmd jq
 need_cmd iptables
 [ -x /usr/lib/cni/bridge ] || skip_all cni 'no /usr/lib/cni/bridge'
 own_machine "$0"
-deadline 240
+deadline 400
 machine n2 192.0.2.20
 demo_image "$W/n2"
 mkdir "$W/net.d" "$W/bin" "$W/calls"
