@@ -26,6 +26,8 @@
  *	m source of a mount, followed by t its target, r for read-only ("all":
  *	  with what is below it, "all?": where that can be), s when it shall
  *	  see what the node mounts there later
+ *	B with a single m whose target is a mount point: all other mounts keep
+ *	  propagating to the node, as Bidirectional volumes need
  *	v path that stays writable below a root that is read-only (several)
  *	O score by which the kernel chooses whom to kill for memory
  *	I standard input stays open (else it is empty); "once": until the first

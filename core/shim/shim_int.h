@@ -20,7 +20,7 @@ struct shim_spec {
 	char		**argv, **env;
 	const char	*workdir, *log, *pid_file, *image;
 	const char	*network;	/* NULL: the shim's own */
-	int		 read_only, no_new_privs;
+	int		 read_only, no_new_privs, keeps_sharing;
 	int		 input, terminal;
 	int		 input_once;
 	int		 talks;		/* a further command: with somebody */

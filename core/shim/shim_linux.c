@@ -376,8 +376,11 @@ bind_one(const struct shim_mount *m, int source, const char *stage,
 static int
 own_mounts(const struct shim_spec *s, char *why, size_t len)
 {
+	int keeps_sharing = s->keeps_sharing && s->nmounts == 1;
+	const char *detached = keeps_sharing ? s->mounts[0].target : "/";
+
 	if (unshare(CLONE_NEWNS) != 0 ||
-	    mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) != 0)
+	    mount(NULL, detached, NULL, MS_REC | MS_SLAVE, NULL) != 0)
 		return (fail(why, len, "mount namespace for",
 		    s->mounts[0].target));
 	return (0);

@@ -93,6 +93,7 @@ take(struct shim_spec *s, char what, const char *value)
 	case 'p': s->pid_file = value; return (1);
 	case 'i': s->image = value; return (1);
 	case 'N': s->network = value; return (1);
+	case 'B': s->keeps_sharing = 1; return (1);
 	case 'o': s->read_only = 1; return (1);
 	case 'n': s->no_new_privs = 1; return (1);
 	case 'I':
