@@ -142,6 +142,22 @@ put_volume(const struct figure_pod *p, const struct figure_volume *v, int kind,
 	metric_value(&m, volume_figure(v, kind));
 }
 
+/* A claim that several pods share must still be one series. */
+static int
+is_first_of_claim(const struct figures *f, uint32_t pod, uint32_t volume)
+{
+	struct pin_str claim = f->pods[pod].volumes[volume].claim;
+
+	for (uint32_t i = 0; i <= pod && claim.len > 0; i++) {
+		if (strcmp(f->pods[i].ns, f->pods[pod].ns) != 0)
+			continue;
+		for (uint32_t k = 0; k < f->pods[i].nvolumes; k++)
+			if (pin_str_eq(f->pods[i].volumes[k].claim, claim))
+				return (i == pod && k == volume);
+	}
+	return (0);
+}
+
 static void
 put_volumes(const struct figures *f, struct pin_out *o)
 {
@@ -165,7 +181,7 @@ put_volumes(const struct figures *f, struct pin_out *o)
 		    volumes[kind].help);
 		for (i = 0; i < f->npods; i++)
 			for (k = 0; k < f->pods[i].nvolumes; k++)
-				if (f->pods[i].volumes[k].claim.len > 0)
+				if (is_first_of_claim(f, i, k))
 					put_volume(&f->pods[i],
 					    &f->pods[i].volumes[k], kind, o);
 	}
