@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/resources/refs.h"
+
 #define BRIEF_MAX	((size_t)1 << 20)
 #define REQUIRED	"requiredDuringSchedulingIgnoredDuringExecution"
 
@@ -75,6 +77,20 @@ put_affinity(struct pin_obj *b, pin_node to, const struct pin_obj *o,
 }
 
 static void
+put_claim(void *arg, uint32_t kind, struct pin_str name)
+{
+	struct pin_obj *b = arg;
+	pin_node n;
+
+	if (kind != PIN_REF_CLAIM)
+		return;
+	n = pin_obj_at(b, pin_obj_root(b), "spec", "volumes", NULL);
+	n = pin_obj_add_new(b, n, PIN_OBJECT);
+	n = pin_obj_set_new(b, n, "persistentVolumeClaim", PIN_OBJECT);
+	pin_obj_set_str(b, n, "claimName", name);
+}
+
+static void
 put_spec(struct pin_obj *b, const struct pin_obj *o, uint32_t *says)
 {
 	pin_node spec = pin_obj_get(o, pin_obj_root(o), "spec"), to, n, c;
@@ -89,6 +105,11 @@ put_spec(struct pin_obj *b, const struct pin_obj *o, uint32_t *says)
 	else
 		pin_obj_unset(b, to, "containers");
 	put_affinity(b, to, o, pin_obj_get(o, spec, "affinity"), says);
+	if (sched_uses_claims(o)) {
+		*says |= PIN_PODS_CLAIMS;
+		pin_obj_set_new(b, to, "volumes", PIN_ARRAY);
+		pin_pod_refs(o, put_claim, b);
+	}
 }
 
 int

@@ -26,7 +26,7 @@
 #define SCHED_CLOSE_MAX_S	10	/* of waiting for the server */
 #define SCHED_PREBIND_MS	600000	/* for the claims of a pod to be bound;
 					 * then another node is looked for */
-#define SCHED_WATCHES		5	/* kinds that are followed */
+#define SCHED_WATCHES		6	/* kinds that are followed */
 #define SCHED_BODY_MAX		((size_t)64 << 10)
 
 struct recorder;
@@ -39,7 +39,7 @@ struct scheduler {
 	struct client	*client;
 	struct informers *informers;
 	struct recorder	*recorder;
-	struct informer_user nodes, pods, claims, volumes, classes;
+	struct informer_user nodes, pods, claims, volumes, classes, csinodes;
 	uint32_t	 synced;	/* of these */
 	uint32_t	 stopping;
 	struct sched	*sched;

@@ -143,7 +143,7 @@ pod_event(struct informer_user *u, const struct informer_event *ev)
 		    now);
 }
 
-/* Claims, volumes and classes: only pods that use claims care. */
+/* Claims, volumes, classes and CSINodes: only pods that use claims care. */
 static void
 storage_event(struct informer_user *u, const struct informer_event *ev)
 {
@@ -264,6 +264,7 @@ scheduler_begin(struct scheduler *sc)
 	    .synced = on_synced, .arg = sc };
 	sc->claims = sc->volumes = sc->classes = (struct informer_user){
 	    .event = storage_event, .synced = on_synced, .arg = sc };
+	sc->csinodes = sc->classes;
 	informer_open(sc->informers, "", "v1", "nodes", &sc->nodes);
 	informer_open(sc->informers, "", "v1", "pods", &sc->pods);
 	informer_open(sc->informers, "", "v1", "persistentvolumeclaims",
@@ -272,6 +273,8 @@ scheduler_begin(struct scheduler *sc)
 	    &sc->volumes);
 	informer_open(sc->informers, "storage.k8s.io", "v1",
 	    "storageclasses", &sc->classes);
+	informer_open(sc->informers, "storage.k8s.io", "v1", "csinodes",
+	    &sc->csinodes);
 }
 
 int
@@ -327,6 +330,7 @@ stop_on_loop(struct pin_msg *msg)
 	informer_close(&sc->claims);
 	informer_close(&sc->volumes);
 	informer_close(&sc->classes);
+	informer_close(&sc->csinodes);
 	recorder_free(&sc->recorder);
 	informers_free(&sc->informers);
 	sched_free(&sc->sched);

@@ -63,11 +63,13 @@ PIN_API void	 pin_snap_extended(const struct pin_snapshot *, uint32_t i,
 /* The pods on a node, those that are being bound there included, as far as
  * they matter to others: metadata.namespace, name, labels, deletionTimestamp;
  * of spec the ports of containers (and sidecars) that have a hostPort, and
- * affinity.podAffinity and podAntiAffinity. Nothing else is in it. Those with
- * host ports, with required anti-affinity, with any terms about other pods.
+ * affinity.podAffinity and podAntiAffinity; since 1.2 its claims, all as
+ * volumes[].persistentVolumeClaim.claimName. Nothing else is in it. Those with
+ * host ports, with required anti-affinity, with any terms about other pods,
+ * with claims.
  * Stops when fn returns nonzero, and returns that; PIN_OK; PIN_ENOMEM. */
 enum { PIN_PODS_ALL = 0, PIN_PODS_PORTS = 1, PIN_PODS_ANTI = 2,
-    PIN_PODS_AFFINITY = 4 };
+    PIN_PODS_AFFINITY = 4, PIN_PODS_CLAIMS = 8 };
 typedef int pin_snap_pod_fn(void *arg, const struct pin_obj *pod);
 PIN_API int	 pin_snap_pods(const struct pin_snapshot *, uint32_t i,
     uint32_t which, pin_snap_pod_fn *, void *arg);
