@@ -17,6 +17,7 @@ apt_test='clang libclang-rt-dev curl jq openssl procps unzip runc crun python3
 [ "$(uname -m)" != x86_64 ] || apt_test="$apt_test qemu-system-x86 socat"
 # Docker's containerd.io brings the same program and conflicts with Debian's.
 command -v containerd > /dev/null || apt_test="$apt_test containerd"
+apt_test="$apt_test python3-grpcio"		# the tests' CSI driver
 apt_run='curl busybox-static'
 apt_root='crun nftables'		# runtime oci, network bridge: take root
 

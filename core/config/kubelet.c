@@ -71,6 +71,9 @@ const struct pin_option pin_kubelet_options[] = {
 	{ "manifests", PIN_OPT_PATH, 0, NULL,
 	    "folder whose pods this node runs, with or without an API server",
 	    0, 0 },
+	{ "csi-root", PIN_OPT_PATH, 0, NULL,
+	    "folder of the sockets and mounts of CSI drivers; they expect "
+	    "/var/lib/kubelet; default: no CSI", 0, 0 },
 	{ "device-plugins", PIN_OPT_PATH, 0, NULL,
 	    "folder of the sockets of device plugins; they look for "
 	    "/var/lib/kubelet/device-plugins; default: none is heard", 0, 0 },

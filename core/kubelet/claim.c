@@ -10,8 +10,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "core/kubelet/block.h"
+#include "core/kubelet/csi/csi.h"
 #include "core/kubelet/folders.h"
 #include "core/kubelet/needs.h"
+#include "lib/resources/attachment.h"
 
 static const char *const claimed[] = { "persistentVolumeClaim", "ephemeral" };
 
@@ -19,7 +22,8 @@ int
 claim_is(const struct pin_obj *pod, pin_node volume)
 {
 	return (pin_obj_get(pod, volume, claimed[0]) != 0 ||
-	    pin_obj_get(pod, volume, claimed[1]) != 0);
+	    pin_obj_get(pod, volume, claimed[1]) != 0 ||
+	    pin_obj_get(pod, volume, "csi") != 0);
 }
 
 int
@@ -77,20 +81,8 @@ is_owned(const struct kpod *pod, const struct pin_obj *claim)
 }
 
 static int
-for_one_pod(const struct pin_obj *claim)
-{
-	pin_node n = pin_obj_first(claim, pin_obj_at(claim,
-	    pin_obj_root(claim), "spec", "accessModes", NULL));
-
-	while (n != 0 && !pin_str_is(pin_obj_str(claim, n),
-	    "ReadWriteOncePod"))
-		n = pin_obj_next(claim, n);
-	return (n != 0);
-}
-
-static int
 check_claim(struct kpod *pod, pin_node volume, struct pin_str name,
-    const struct pin_obj *claim, struct pin_err *err)
+    const struct pin_obj *claim, int is_linked, struct pin_err *err)
 {
 	const char *why = NULL;
 	int rc = PIN_ENOTFOUND;
@@ -98,7 +90,8 @@ check_claim(struct kpod *pod, pin_node volume, struct pin_str name,
 	if (pin_obj_get(pod->obj, volume, claimed[1]) != 0 &&
 	    !is_owned(pod, claim))
 		why = "PVC was not created for this pod";
-	else if (member(claim, "metadata", "deletionTimestamp").len > 0)
+	else if (!is_linked &&
+	    member(claim, "metadata", "deletionTimestamp").len > 0)
 		why = "can't start pod because PVC is being deleted";
 	else if (!pin_str_is(member(claim, "status", "phase"), "Bound") ||
 	    member(claim, "spec", "volumeName").len == 0) {
@@ -108,11 +101,8 @@ check_claim(struct kpod *pod, pin_node volume, struct pin_str name,
 	if (why != NULL)
 		return (pin_err_set(err, rc, "error processing PVC %s/"
 		    PIN_SFMT ": %s", pod->ns, PIN_SARG(name), why));
-	if (pin_str_is(member(claim, "spec", "volumeMode"), "Block"))
-		return (pin_err_set(err, PIN_EINVALID, "PVC %s/" PIN_SFMT
-		    ": this node has no volumes of volumeMode Block", pod->ns,
-		    PIN_SARG(name)));
-	if (for_one_pod(claim) && !need_hold(pod, NEED_CLAIM, name))
+	if (pin_has_access_mode(claim, "ReadWriteOncePod") &&
+	    !need_hold(pod, NEED_CLAIM, name))
 		return (pin_err_set(err, PIN_ENOTFOUND, "volume uses the "
 		    "ReadWriteOncePod access mode and is already in use by "
 		    "another pod"));
@@ -120,6 +110,12 @@ check_claim(struct kpod *pod, pin_node volume, struct pin_str name,
 }
 
 /* ---- the volume --------------------------------------------------------- */
+
+static int
+is_block(const struct pin_obj *volume)
+{
+	return (pin_str_is(member(volume, "spec", "volumeMode"), "Block"));
+}
 
 static struct pin_str
 source_of(const struct pin_obj *volume)
@@ -174,7 +170,8 @@ use_local(struct kpod *pod, pin_node v, const struct pin_obj *volume,
 		    "exist", path));
 	if (!S_ISDIR(st.st_mode))
 		return (pin_err_set(err, PIN_EINVALID, "path \"%s\": this node "
-		    "takes only directories as local volumes", path));
+		    "takes only directories as local volumes of volumeMode "
+		    "Filesystem", path));
 	return (give_to_group(pod, v, path, err));
 }
 
@@ -197,14 +194,31 @@ use_volume(struct kpod *pod, pin_node v, const struct pin_obj *volume,
 	}
 	if (!str_copy(path, KUBELET_PATH_MAX, where))
 		return (pin_err_set(err, PIN_ELIMIT, "path is too long"));
+	if (is_block(volume))
+		return (block_check_device(path, err));
 	if (local != 0)
 		return (use_local(pod, v, volume, path, err));
 	return (volume_host_path(volume, host, err));
 }
 
 static int
-find_volume(struct kpod *pod, pin_node v, char path[KUBELET_PATH_MAX],
+use_bound(struct kpod *pod, pin_node v, const struct pin_obj *claim,
+    const struct pin_obj *volume, char path[KUBELET_PATH_MAX],
     struct pin_err *err)
+{
+	struct csi_use use = { pod, v, claim, volume };
+	int rc = block_check_use(pod, v, is_block(volume), err);
+
+	if (rc != PIN_OK)
+		return (rc);
+	if (pin_obj_at(volume, pin_obj_root(volume), "spec", "csi", NULL) != 0)
+		return (csi_acquire(&use, path, err));
+	return (use_volume(pod, v, volume, path, err));
+}
+
+static int
+find_volume(struct kpod *pod, pin_node v, int is_linked,
+    char path[KUBELET_PATH_MAX], struct pin_err *err)
 {
 	const struct pin_obj *o = pod->obj;
 	struct pin_str name = pin_obj_str(o, pin_obj_at(o, v, claimed[0],
@@ -220,7 +234,7 @@ find_volume(struct kpod *pod, pin_node v, char path[KUBELET_PATH_MAX],
 	}
 	rc = read_need(pod, NEED_CLAIM, name, &claim, err);
 	if (rc == PIN_OK)
-		rc = check_claim(pod, v, name, claim, err);
+		rc = check_claim(pod, v, name, claim, is_linked, err);
 	if (rc == PIN_OK)
 		rc = read_need(pod, NEED_VOLUME, member(claim, "spec",
 		    "volumeName"), &volume, err);
@@ -232,7 +246,7 @@ find_volume(struct kpod *pod, pin_node v, char path[KUBELET_PATH_MAX],
 		    PIN_SARG(member(volume, "metadata", "name")), pod->ns,
 		    PIN_SARG(name));
 	if (rc == PIN_OK)
-		rc = use_volume(pod, v, volume, path, err);
+		rc = use_bound(pod, v, claim, volume, path, err);
 	pin_obj_free(&claim);
 	pin_obj_free(&volume);
 	return (rc);
@@ -242,14 +256,26 @@ int
 claim_make(struct kpod *pod, pin_node v, const char *link,
     struct pin_err *err)
 {
-	char path[KUBELET_PATH_MAX], dir[KUBELET_PATH_MAX];
-	int rc;
+	char path[KUBELET_PATH_MAX], old[KUBELET_PATH_MAX];
+	char dir[KUBELET_PATH_MAX];
+	struct csi_use inline_use = { .pod = pod, .volume = v };
+	int is_linked = claim_path(link, old) == 0, rc;
 
-	if (claim_path(link, path) == 0)
+	/* A link does not prove that a CSI volume is still mounted. */
+	if (is_linked && !csi_is_target(old))
 		return (PIN_OK);
-	rc = find_volume(pod, v, path, err);
-	if (rc != PIN_OK)
+	if (pin_obj_get(pod->obj, v, "csi") != 0)
+		rc = csi_acquire(&inline_use, path, err);
+	else
+		rc = find_volume(pod, v, is_linked, path, err);
+	/* A running container does: there was no reboot. A new agent looks
+	 * after such a pod even while the driver is away. */
+	if (rc != PIN_OK && is_linked && !pod->mounted && pod_running(pod) > 0)
+		return (PIN_OK);
+	if (rc != PIN_OK || (is_linked && strcmp(old, path) == 0))
 		return (rc);
+	if (is_linked)			/* csi-root has changed */
+		(void)unlink(link);
 	pod_path(pod, dir, "volumes");
 	rc = dirs_make(dir, 0755, err);
 	if (rc == PIN_OK && symlink(path, link) != 0)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause
  *
- * claim.h -- volumes that a claim stands for: persistentVolumeClaim and
- * ephemeral. The pod's directory has a link to where the volume is; once it is
- * there the pod keeps it, whatever becomes of the claim.
+ * claim.h -- volumes that a claim stands for (persistentVolumeClaim and
+ * ephemeral), and inline CSI volumes. The pod's directory has a link to where
+ * the volume is; once it is there the pod keeps it, whatever becomes of the
+ * claim.
  * Work pool. Contract: docs/volumes.md; upstream's words. */
 #ifndef PINTLE_KUBELET_CLAIM_H
 #define PINTLE_KUBELET_CLAIM_H

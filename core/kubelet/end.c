@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/kubelet/care.h"
+#include "core/kubelet/csi/csi.h"
 #include "core/kubelet/image_volume.h"
 
 #define S_NS	(1000 * MS_NS)
@@ -166,6 +167,8 @@ pod_sweep(struct kpod *pod)
 	}
 	if (rc == PIN_OK)
 		rc = pod_net_end(pod, &err);
+	if (rc == PIN_OK && !csi_release(pod))
+		return;
 	pod_path(pod, path, "");
 	if (rc == PIN_OK)
 		rc = tree_remove(path, &err);

@@ -49,7 +49,7 @@ asked_by(const struct figure_container *c, uint32_t signal)
 static int
 is_own_disk(const struct figure_volume *v)
 {
-	return (v->claim.len == 0 && !v->is_memory);
+	return (v->claim.len == 0 && !v->is_memory && !v->is_csi);
 }
 
 static int64_t

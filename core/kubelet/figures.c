@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/kubelet/claim.h"
+#include "core/kubelet/csi/csi.h"
 #include "lib/quantity/quantity.h"
 
 #define RATE_MIN_NS	(NS / 2)	/* between two looks that count */
@@ -225,7 +227,7 @@ measure_volume(struct figures *f, struct figure_pod *p, pin_node volume)
 	const struct pin_obj *o = p->object;
 	pin_node empty = pin_obj_get(o, volume, "emptyDir");
 	struct figure_volume *v;
-	char path[KUBELET_PATH_MAX];
+	char path[KUBELET_PATH_MAX], target[KUBELET_PATH_MAX];
 
 	p->volumes = pin_xrealloc(p->volumes, (p->nvolumes + 1) *
 	    sizeof(*v));
@@ -239,6 +241,12 @@ measure_volume(struct figures *f, struct figure_pod *p, pin_node volume)
 	v->limit = quantity(o, pin_obj_get(o, empty, "sizeLimit"), 0);
 	snprintf(path, sizeof(path), "%s/pods/%s/volumes/" PIN_SFMT,
 	    f->k->data, p->uid, PIN_SARG(v->name));
+	v->is_csi = claim_path(path, target) == 0 && csi_is_target(target);
+	if (v->is_csi) {
+		if (csi_usage(f->k, target, &v->space, &v->use))
+			p->nvolumes++;
+		return;
+	}
 	disk_space(path, &v->space);
 	if (v->space.capacity < 0)	/* none of the node's making */
 		return;

@@ -38,6 +38,7 @@ struct figure_volume {
 	int64_t		 limit;		/* emptyDir's sizeLimit; 0: none */
 	uint32_t	 is_empty_dir;
 	uint32_t	 is_memory;
+	uint32_t	 is_csi;
 };
 
 struct figure_pod {

@@ -12,6 +12,7 @@
 
 #include "core/config/config.h"
 #include "core/host/addrs.h"
+#include "core/kubelet/csi/csi.h"
 #include "core/kubelet/folders.h"
 #include "core/kubelet/figures.h"
 #include "core/kubelet/devices/devices.h"
@@ -130,6 +131,7 @@ start_on_loop(struct pin_msg *msg)
 	node_start(k);
 	links_start(k);
 	folders_start(k);
+	csi_start(k);
 	node_views_start(k);
 	manifests_start(k, k->opts->manifests != NULL ? k->opts->manifests :
 	    pin_conf_string(pin_config_block(pin_plugins_config(k->plugins),
@@ -175,6 +177,8 @@ kubelet_open(const struct kubelet_opts *o, struct kubelet **out,
 	}
 	if (rc == PIN_OK)
 		rc = resources_open(k, err);
+	if (rc == PIN_OK)
+		rc = csi_open(k, err);
 	if (rc == PIN_OK)
 		rc = networks_start(k, err);
 	if (rc == PIN_OK)
@@ -231,6 +235,7 @@ stop_on_loop(struct pin_msg *msg)
 	node_stop(k);
 	links_stop(k);
 	folders_stop(k);
+	csi_stop(k);
 	node_views_stop(k);
 	manifests_stop(k);
 	devices_stop(k);
@@ -295,6 +300,7 @@ kubelet_close(struct kubelet **out)
 	folders_free(k);
 	if (!blocked) {			/* else a task may still measure */
 		pressure_free(k);
+		csi_close(k);
 		disks_close(&k->disks);
 		rates_close(&k->rates);
 	}

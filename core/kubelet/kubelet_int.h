@@ -60,6 +60,7 @@
 #define MS_NS			UINT64_C(1000000)
 
 struct kubelet;
+struct csi;
 struct folder;
 struct identity;
 struct images;
@@ -269,6 +270,7 @@ struct kubelet {
 	struct informer_user pods_user, services_user, node_user;
 	struct folder	*folders;	/* folders.h */
 	struct informer_user folders_user;
+	struct csi	*csi;		/* csi/csi.h; NULL: not configured */
 	struct api	 api;
 	struct api_call	 endpoints_call;	/* links.c */
 	uint32_t	 nbusy, pad_busy;

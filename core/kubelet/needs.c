@@ -24,6 +24,8 @@ static const struct need_kind {
 	    "persistentvolumeclaim", 0, 0 },
 	[NEED_VOLUME] = { "", "v1", "persistentvolumes", "persistentvolume",
 	    1, 0 },
+	[NEED_CSIDRIVER] = { "storage.k8s.io", "v1", "csidrivers", "csidriver",
+	    1, 0 },
 };
 
 struct need {
@@ -82,9 +84,9 @@ need_of(struct kubelet *k, uint32_t kind, const char *ns, struct pin_str name)
 
 /* NULL: too many. */
 static struct need *
-refer(struct kpod *pod, int kind, struct pin_str name)
+refer(struct kpod *pod, int kind, const char *within, struct pin_str name)
 {
-	const char *ns = kinds[kind].is_cluster ? "" : pod->ns;
+	const char *ns = kinds[kind].is_cluster ? "" : within;
 	struct need *n = need_of(pod->k, (uint32_t)kind, ns, name);
 	struct need_ref *r = pod->needs;
 
@@ -106,6 +108,13 @@ int
 need_get(struct kpod *pod, int kind, struct pin_str name,
     struct pin_buf **out, struct pin_err *err)
 {
+	return (need_get_in(pod, kind, pod->ns, name, out, err));
+}
+
+int
+need_get_in(struct kpod *pod, int kind, const char *ns, struct pin_str name,
+    struct pin_buf **out, struct pin_err *err)
+{
 	const char *word = kinds[kind].word;
 	int is_told = 0, is_full;
 	struct need *n;
@@ -115,7 +124,7 @@ need_get(struct kpod *pod, int kind, struct pin_str name,
 		return (pin_err_set(err, PIN_ENOTFOUND, "%s \"" PIN_SFMT
 		    "\" not found", word, PIN_SARG(name)));
 	pthread_mutex_lock(&pod->k->lock);
-	n = refer(pod, kind, name);
+	n = refer(pod, kind, ns, name);
 	is_full = n == NULL;
 	if (n != NULL) {
 		is_told = (int)n->is_told;
@@ -143,7 +152,7 @@ need_hold(struct kpod *pod, int kind, struct pin_str name)
 	int is_held;
 
 	pthread_mutex_lock(&pod->k->lock);
-	n = refer(pod, kind, name);
+	n = refer(pod, kind, pod->ns, name);
 	if (n != NULL && n->holder == NULL)
 		n->holder = pod;
 	is_held = n != NULL && n->holder == pod;
@@ -158,7 +167,7 @@ collect_one(struct kpod *pod, int kind, pin_node at, const char *key)
 	    key));
 
 	if (is_name(name))
-		(void)refer(pod, kind, name);
+		(void)refer(pod, kind, pod->ns, name);
 }
 
 static void

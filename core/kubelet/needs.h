@@ -15,7 +15,7 @@
 #define NEEDS_MAX	1000		/* objects watched at once */
 
 enum { NEED_CONFIGMAP, NEED_SECRET, NEED_RUNTIMECLASS, NEED_CLAIM,
-    NEED_VOLUME, NEED__COUNT };
+    NEED_VOLUME, NEED_CSIDRIVER, NEED__COUNT };
 
 /* Everything that the pod's object names. */
 void	needs_collect(struct kpod *);
@@ -23,6 +23,9 @@ void	needs_collect(struct kpod *);
  * object; PIN_ELIMIT: NEEDS_MAX. */
 int	need_get(struct kpod *, int kind, struct pin_str name,
 	    PIN_OWN struct pin_buf **, struct pin_err *);
+/* The same in another namespace than the pod's. */
+int	need_get_in(struct kpod *, int kind, const char *ns,
+	    struct pin_str name, PIN_OWN struct pin_buf **, struct pin_err *);
 /* 1: the pod has it for itself, until it refers to nothing any more. */
 int	need_hold(struct kpod *, int kind, struct pin_str name);
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/kubelet/care.h"
+#include "core/kubelet/csi/csi.h"
 #include "core/kubelet/image_volume.h"
 #include "core/kubelet/links.h"
 #include "core/kubelet/manifests.h"
@@ -314,6 +315,7 @@ orphans_done(struct pin_work *w)
 			pin_timer_start(&k->orphan_timer, KUBELET_RETRY_MS);
 		return;
 	}
+	csi_release_orphans(k);
 }
 
 /* While the node was silent a controller may have said that its pods are not

@@ -15,13 +15,9 @@ static const char *const pod_absent[] = {
 	"resourceClaims", NULL
 };
 
-static const char *const container_absent[] = {
-	"volumeDevices", NULL
-};
-
 static const char *const known_volumes[] = {
 	"emptyDir", "configMap", "secret", "projected", "downwardAPI",
-	"hostPath", "image", "persistentVolumeClaim", "ephemeral", NULL
+	"hostPath", "image", "persistentVolumeClaim", "ephemeral", "csi", NULL
 };
 
 static int
@@ -72,21 +68,6 @@ refuse_commands(const struct kpod *pod, const struct kcontainer *c,
 	    c->name, pod->rt_name));
 }
 
-static int
-refuse_container(const struct kpod *pod, const struct kcontainer *c,
-    struct pin_err *err)
-{
-	const struct pin_obj *o = pod->obj;
-	size_t i;
-
-	for (i = 0; container_absent[i] != NULL; i++)
-		if (pin_obj_get(o, c->spec, container_absent[i]) != 0)
-			return (pin_err_set(err, PIN_EINVALID, "container "
-			    "%s: %s is not supported by this node", c->name,
-			    container_absent[i]));
-	return (refuse_commands(pod, c, err));
-}
-
 int
 pod_refuse(const struct kpod *pod, struct pin_err *err)
 {
@@ -114,6 +95,6 @@ pod_refuse(const struct kpod *pod, struct pin_err *err)
 	if (rc == PIN_OK)
 		rc = refuse_volumes(pod, spec, err);
 	for (i = 0; i < pod->n && rc == PIN_OK; i++)
-		rc = refuse_container(pod, &pod->c[i], err);
+		rc = refuse_commands(pod, &pod->c[i], err);
 	return (rc);
 }

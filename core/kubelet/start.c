@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/kubelet/block.h"
 #include "core/kubelet/devices/devices.h"
 #include "core/kubelet/resources/resources.h"
 #include "core/kubelet/subpath.h"
@@ -278,6 +279,8 @@ surround(struct kpod *pod, struct kcontainer *c, char ***env,
 		rc = mounts_make(pod, c, *env, m, err);
 	if (rc == PIN_OK)
 		rc = devices_give(pod, c, gifts, err);
+	if (rc == PIN_OK)
+		rc = block_give(pod, c, gifts, err);
 	return (rc == PIN_OK ? gifts_put(m, gifts, env, err) : rc);
 }
 

@@ -210,7 +210,8 @@ ephemeral(const struct figures *f, uint32_t pod)
 			    f->containers[i].logs.inodes;
 		}
 	for (i = 0; i < p->nvolumes; i++)
-		if (p->volumes[i].claim.len == 0 && !p->volumes[i].is_memory) {
+		if (p->volumes[i].claim.len == 0 && !p->volumes[i].is_memory &&
+		    !p->volumes[i].is_csi) {
 			sum.bytes += p->volumes[i].use.bytes;
 			sum.inodes += p->volumes[i].use.inodes;
 		}

@@ -13,6 +13,7 @@
 #include <stdatomic.h>
 
 #include "core/kubelet/care.h"
+#include "core/kubelet/csi/csi.h"
 #include "core/kubelet/needs.h"
 #include "core/kubelet/pull.h"
 #include "core/kubelet/resources/resources.h"
@@ -691,6 +692,8 @@ pod_sync(struct kpod *pod)
 	} else {
 		run(pod);
 		status_write(pod);
+		if (pod->finished)
+			(void)csi_release(pod);
 		evict_clear(pod);
 	}
 	if (pod->finished)

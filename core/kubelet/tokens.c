@@ -68,6 +68,14 @@ token_life(const char *text, struct life *l)
 	return (good);
 }
 
+int64_t
+token_expiry_s(const char *token)
+{
+	struct life l = { 0, 0, 0 };
+
+	return (token_life(token, &l) ? l.asked_s : 0);
+}
+
 /* As upstream: a fifth of its life is left, or it is a day old. */
 static int64_t
 renewal_s(const struct life *l)
@@ -96,17 +104,13 @@ read_file(const char *file)
 /* ---- the worker -------------------------------------------------- */
 
 static struct token *
-token_of(struct kpod *pod, pin_node at)
+token_of(struct kpod *pod, struct pin_str audience, int64_t seconds)
 {
 	const struct pin_obj *o = pod->obj;
-	struct pin_str audience = pin_obj_str(o, pin_obj_get(o, at,
-	    "audience")), account = pin_obj_str(o, pin_obj_at(o,
-	    pin_obj_root(o), "spec", "serviceAccountName", NULL));
-	int64_t seconds = TOKEN_S;
+	struct pin_str account = pin_obj_str(o,
+	    pin_obj_at(o, pin_obj_root(o), "spec", "serviceAccountName", NULL));
 	struct token *t = pod->tokens;
 
-	(void)pin_obj_i64(o, pin_obj_get(o, at, "expirationSeconds"),
-	    &seconds);
 	while (t != NULL && (t->seconds != seconds || !pin_str_is(audience,
 	    t->audience)))
 		t = t->next;
@@ -133,7 +137,7 @@ newest(struct token *t, const char *file)
 	if (t->text != NULL)
 		text = pin_xstrdup(t->text);
 	pthread_mutex_unlock(&t->pod->k->lock);
-	return (text != NULL ? text : read_file(file));
+	return (text != NULL || file == NULL ? text : read_file(file));
 }
 
 /* Seconds until it may be asked for again, and why it was refused. */
@@ -157,8 +161,21 @@ int
 token_get(struct kpod *pod, pin_node at, const char *file, char **out,
     struct pin_err *err)
 {
+	const struct pin_obj *o = pod->obj;
+	pin_node audience = pin_obj_get(o, at, "audience");
+	int64_t seconds = TOKEN_S;
+
+	(void)pin_obj_i64(o, pin_obj_get(o, at, "expirationSeconds"), &seconds);
+	return (token_get_for(pod, pin_obj_str(o, audience), seconds, file, out,
+	    err));
+}
+
+int
+token_get_for(struct kpod *pod, struct pin_str audience, int64_t seconds,
+    const char *file, char **out, struct pin_err *err)
+{
 	int64_t now_s = pin_host_wall(pod->k->host) / 1000000000, wait_s;
-	struct token *t = token_of(pod, at);
+	struct token *t = token_of(pod, audience, seconds);
 	struct pin_err refusal = PIN_ERR_INIT;
 	struct life l = { 0, 0, 0 };
 

@@ -14,6 +14,10 @@
  * *out is on the heap. An old one does until a new one is there. */
 int	token_get(struct kpod *, pin_node at, const char *file, char **out,
 	    struct pin_err *);
+/* The same by audience and lifetime; file may be NULL. */
+int	token_get_for(struct kpod *, struct pin_str audience, int64_t seconds,
+	    const char *file, char **out, struct pin_err *);
+int64_t	token_expiry_s(const char *token);	/* UNIX time */
 
 /* Asks for what the worker has missed since. */
 void	tokens_follow(struct kpod *);

@@ -18,6 +18,7 @@
 
 #include "core/image/image.h"
 #include "core/kubelet/claim.h"
+#include "core/kubelet/csi/csi.h"
 #include "core/kubelet/empty.h"
 #include "core/kubelet/image_volume.h"
 #include "core/kubelet/payload.h"
@@ -330,6 +331,10 @@ volume_written(const struct kpod *pod, struct pin_str name)
 int
 volume_read_only(const struct kpod *pod, struct pin_str name)
 {
+	char path[KUBELET_PATH_MAX];
+
+	if (volume_path(pod, name, path) == 0 && csi_is_read_only(pod->k, path))
+		return (1);
 	return (volume_written(pod, name) || claim_read_only(pod->obj,
 	    volume(pod, name)));
 }

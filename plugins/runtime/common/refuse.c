@@ -19,7 +19,6 @@ struct rule {
 #define SELINUX_ON	"/sys/fs/selinux/enforce"
 
 static const struct rule of_container[] = {
-	{ "volumeDevices", 0, NULL, "there are no raw block volumes" },
 	{ SELINUX, 0, NULL, "labels of SELinux are not set" },
 	{ "securityContext.windowsOptions", 0, NULL, "this is no Windows" },
 };
