@@ -30,10 +30,12 @@ pod() {
 	      until [ -e /end ]; do sleep 0.2; done"],
 	    volumeMounts: [{name: v, mountPath: /v},
 	      {name: s, mountPath: /key, subPath: key}]},
-	  {name: user, image: "hello:1", securityContext: {runAsUser: 1000},
+	  {name: user, image: "hello:1", securityContext: {runAsUser: 1000,
+	      readOnlyRootFilesystem: true}, tty: ${TTY:-false},
 	    command: [sh, -c, "trap exit TERM; echo reopened > /dev/stderr;
 	      sleep 9999 & wait"],
-	    volumeMounts: [{name: v, mountPath: /v}]}]}}
+	    volumeMounts: [{name: v, mountPath: /v,
+	      mountPropagation: HostToContainer}]}]}}
 	Y
 }
 run_in() { # POD CONTAINER COMMAND
@@ -55,6 +57,7 @@ node_start() { # PROGRAM [NETWORK]
 }
 SHARED='readlink /proc/self/ns/ipc; cat /dev/shm/note'
 
+mount --make-rshared /			# as under systemd, in our namespace
 mkdir -m 777 "$W/volume"
 node_start crun
 wait_for 60 k get serviceaccount default
@@ -78,9 +81,9 @@ for program in crun runc; do
 	diag $program
 	[ $program = crun ] || node_start $program
 	pod a 'hostUsers: false'
-	pod b 'hostUsers: false, shareProcessNamespace: true, securityContext:
+	TTY=true pod b 'hostUsers: false, shareProcessNamespace: true, securityContext:
 	  {sysctls: [{name: net.ipv4.tcp_fin_timeout, value: "33"}]}' \
-	    'procMount: Unmasked, capabilities: {add: [NET_ADMIN]}'
+	    'procMount: Unmasked, capabilities: {add: [ALL]}'
 	pod plain 'hostUsers: true'
 	ready a b plain
 	ids=$(run_in a root 'cat /proc/self/uid_map')
@@ -95,6 +98,13 @@ for program in crun runc; do
 	run_in a user "touch /v/$program" > "$W/out"
 	is 'a volume stores the id that the pod sees' \
 	    "$(stat -c %u "$W/volume/$program")" 1000
+	fails 'the secret is read-only' k exec b -c root -- touch /key
+	[ $program = crun ] || fails 'and no capability changes that' \
+	    k exec b -c root -- mount -o remount,bind,rw /key
+	mkdir "$W/volume/$program.d"
+	mount -t tmpfs later "$W/volume/$program.d"
+	is 'a later mount of the node arrives' \
+	    "$(run_in a user "grep -c /v/$program.d /proc/mounts")" 1
 	wait_for 30 gives reopened k logs a -c user
 	wait_for 30 gives 200 from b "$(pod_ip a)"
 	is 'root controls its network' "$(run_in b root \
@@ -125,6 +135,7 @@ for program in crun runc; do
 	spec_down
 	is 'no mount is left' "$(grep "$DATA" /proc/mounts)" ''
 	ok 'the volume is unharmed' test -f "$W/volume/$program"
+	ok 'and so is the mount in it' mountpoint "$W/volume/crun.d"
 done
 
 node_start crun host

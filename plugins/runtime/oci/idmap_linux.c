@@ -148,12 +148,35 @@ mount_root(const struct oci_start *s, const char *dir, int userns,
 	return (bind_tree(root, dir, "root", UNMAPPED, err));
 }
 
+/* A mount that is read-only before it enters the user namespace is locked so,
+ * even for a container with CAP_SYS_ADMIN. That holds under runc, not crun. */
+static int
+mount_volume(const struct pin_container *c, uint32_t i, const char *dir,
+    int userns, struct pin_err *err)
+{
+	struct mount_attr attr = { .attr_set = MOUNT_ATTR_RDONLY };
+	char name[16], path[OCI_PATH_MAX];
+	unsigned int flags = 0;
+	int rc;
+
+	snprintf(name, sizeof(name), "%u", i);
+	rc = bind_tree(c->mounts[i].source, dir, name, userns, err);
+	if (rc != PIN_OK || !c->mounts[i].read_only)
+		return (rc);
+	if (runtime_mount_asks(c, i) & (RUNTIME_READ_ALL | RUNTIME_READ_ALL_IF))
+		flags = AT_RECURSIVE;
+	mapped_path(dir, name, path);
+	if (mount_setattr(AT_FDCWD, path, flags, &attr, sizeof(attr)) != 0)
+		return (pin_err_os(err, PIN_EIO, errno, "read-only mount of %s",
+		    c->mounts[i].source));
+	return (PIN_OK);
+}
+
 int
 oci_os_mount_mapped(const struct oci_start *s, const char *dir,
     struct pin_err *err)
 {
 	const struct pin_container *c = s->c;
-	char name[16];
 	int userns, rc;
 
 	if (check_ids(s, err) != PIN_OK || check_mounts(c, err) != PIN_OK)
@@ -166,10 +189,8 @@ oci_os_mount_mapped(const struct oci_start *s, const char *dir,
 		rc = mount_root(s, dir, userns, err);
 	if (rc == PIN_OK && s->shm[0] != '\0')
 		rc = bind_tree(s->shm, dir, "shm", UNMAPPED, err);
-	for (uint32_t i = 0; i < c->nmounts && rc == PIN_OK; i++) {
-		snprintf(name, sizeof(name), "%u", i);
-		rc = bind_tree(c->mounts[i].source, dir, name, userns, err);
-	}
+	for (uint32_t i = 0; i < c->nmounts && rc == PIN_OK; i++)
+		rc = mount_volume(c, i, dir, userns, err);
 	(void)close(userns);
 	return (rc);
 }
