@@ -35,7 +35,8 @@ download() { # into the current directory
 	rm -f ./*.deb
 	apt_get install --simulate --no-install-recommends busybox-static \
 	    $(listed with-dependencies) || return 1
-	awk '$1 == "Inst" { print $2 }' apt.log | grep -Evx "$installers" > needed
+	awk '$1 == "Inst" { print $2 }' apt.log |
+	    grep -Evx "$installers" > needed
 	apt_get download $(cat needed) $(listed alone)
 }
 

@@ -5,6 +5,7 @@
 # written to the leader and read from followers, also from new ones.
 . tests/lib/e2e.sh
 . tests/lib/apps.sh
+need_kubectl
 app_node php redis
 
 ok 'the example is applied' k apply -k examples/guestbook

@@ -5,6 +5,7 @@
 # pages; a post and an upload survive the deletion of both pods.
 . tests/lib/e2e.sh
 . tests/lib/apps.sh
+need_kubectl
 app_node php mariadb
 
 as_admin() { # CURL-ARG...

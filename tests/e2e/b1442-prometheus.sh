@@ -5,6 +5,7 @@
 # and the API server, and answers queries about itself.
 . tests/lib/e2e.sh
 . tests/lib/apps.sh
+need_kubectl
 app_node prometheus
 
 query() { # PROMQL: the values of the result

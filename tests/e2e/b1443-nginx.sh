@@ -5,6 +5,7 @@
 # "restricted"; then the same in user namespaces.
 . tests/lib/e2e.sh
 . tests/lib/apps.sh
+need_kubectl
 app_node nginx-unprivileged
 
 logged() { # TEXT

@@ -12,6 +12,7 @@ for program in crun runc; do
 	command -v $program > /dev/null || skip_all ociruntime "no $program"
 done
 printf '%s\n' 6.3 "$(uname -r)" | sort -VC || skip_all idmap "$(uname -r)"
+need_kubectl
 own_machine "$0"
 deadline 400
 demo_image
@@ -27,13 +28,13 @@ pod() {
 	  containers: [
 	  {name: root, image: "hello:1", securityContext: {${3:-}},
 	    command: [sh, -c, "trap exit TERM; touch /index.html; httpd -p 80;
-	      until [ -e /end ]; do sleep 0.2; done"],
+	      until [ -e /end ]; do usleep 200000; done"],
 	    volumeMounts: [{name: v, mountPath: /v},
 	      {name: s, mountPath: /key, subPath: key}]},
 	  {name: user, image: "hello:1", securityContext: {runAsUser: 1000,
 	      readOnlyRootFilesystem: true}, tty: ${TTY:-false},
 	    command: [sh, -c, "trap exit TERM; echo reopened > /dev/stderr;
-	      sleep 9999 & wait"],
+	      tail -f /dev/null & wait"],
 	    volumeMounts: [{name: v, mountPath: /v,
 	      mountPropagation: HostToContainer}]}]}}
 	Y
@@ -81,8 +82,9 @@ for program in crun runc; do
 	diag $program
 	[ $program = crun ] || node_start $program
 	pod a 'hostUsers: false'
-	TTY=true pod b 'hostUsers: false, shareProcessNamespace: true, securityContext:
-	  {sysctls: [{name: net.ipv4.tcp_fin_timeout, value: "33"}]}' \
+	TTY=true pod b 'hostUsers: false, shareProcessNamespace: true,
+	  securityContext: {sysctls: [{name: net.ipv4.tcp_fin_timeout,
+	    value: "33"}]}' \
 	    'procMount: Unmasked, capabilities: {add: [ALL]}'
 	pod plain 'hostUsers: true'
 	ready a b plain

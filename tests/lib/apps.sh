@@ -29,7 +29,8 @@ app_node() {
 rolled_out() { # DEPLOYMENT...
 	for a_name in "$@"; do
 		ok "$a_name is rolled out" k rollout status \
-		    "deployment/$a_name" "--timeout=${APP_PATIENCE}s" && continue
+		    "deployment/$a_name" "--timeout=${APP_PATIENCE}s" &&
+		    continue
 		diag "$(k describe pod -l "app=$a_name")"
 		diag "$(k logs -l "app=$a_name" --tail=30)"
 	done

@@ -7,6 +7,7 @@
 . tests/lib/vm.sh
 . tests/lib/specpods.sh
 [ "${VM_ALL:-}" = yes ] || skip_all vm-all 'only with VM_ALL=yes'
+need_kubectl
 deadline 1800
 PATIENCE=300
 

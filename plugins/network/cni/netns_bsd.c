@@ -23,6 +23,5 @@ int
 pod_netns_exists(const char *netns)
 {
 	(void)netns;
-	(void)userns;
 	return (0);
 }
