@@ -50,12 +50,14 @@ endif
 pin_say = $(if $(V),,@$(if $(mute),,printf '  %-4s %s\n' $(1) $(2);))
 
 # plugins/KIND/NAME.c, or plugins/KIND/NAME/*.c; what plugins of one kind share
-# lies in plugins/KIND/common/*.c and is linked into each. SRC-NAME are files of
-# another kind's common folder that this plugin needs, too.
+# lies in plugins/KIND/common/*.c and is linked from an archive, so that each
+# gets only what it uses. SRC-NAME are files of another kind's common folder
+# that this plugin needs, too.
 pin_srcs = $(or $(filter-out $(not_here),$(sort $(wildcard $(1)/*.c))),$(1).c) \
-	$(SRC-$(notdir $(1))) \
-	$(if $(PIN_IN_TREE),$(filter-out $(not_here),$(sort $(wildcard \
-	$(dir $(1))common/*.c))))
+	$(SRC-$(notdir $(1)))
+pin_common = $(if $(PIN_IN_TREE),$(patsubst %.c,$(PIN_OUT)/%.po, \
+	$(filter-out $(not_here),$(sort $(wildcard $(1)common/*.c)))))
+pin_archive = $(if $(call pin_common,$(1)),$(PIN_OUT)/$(1)common.a)
 pin_objs = $(patsubst %.c,$(PIN_OUT)/%.po,$(call pin_srcs,$(1)))
 # (The second form of a per-plugin variable: its kind and its name.)
 pin_kind_name = $(notdir $(patsubst %/,%,$(dir $(1))))/$(notdir $(1))
@@ -65,10 +67,14 @@ pin_kind_name = $(notdir $(patsubst %/,%,$(dir $(1))))/$(notdir $(1))
 .SECONDEXPANSION:
 
 $(PIN_STEMS:%=$(PIN_OUT)/%.so): $(PIN_OUT)/%.so: $$(call pin_objs,$$*) \
-    $(PIN_SO_DEPS)
+    $$(call pin_archive,$$(dir $$*)) $(PIN_SO_DEPS)
 	$(call pin_say,SO,$@)$(CC) -shared $(PIN_LDFLAGS) $(LDFLAGS) \
-	    -Wl,--version-script=$(PIN_MAP) -o $@ $(filter %.po,$^) \
+	    -Wl,--version-script=$(PIN_MAP) -o $@ $(filter %.po %.a,$^) \
 	    $(LIBS-$(notdir $*)) $(LIBS-$(call pin_kind_name,$*)) $(PIN_SO_LIBS)
+
+# The folder is a prerequisite so that a removed file leaves the archive.
+$(PIN_OUT)/%/common.a: $$(call pin_common,$$*/) %/common
+	$(call pin_say,AR,$@)rm -f $@ && $(AR) qcs $@ $(filter %.po,$^)
 
 $(PIN_OUT)/%.po: %.c $(PIN_OBJ_DEPS)
 	@mkdir -p $(@D)
@@ -76,6 +82,8 @@ $(PIN_OUT)/%.po: %.c $(PIN_OBJ_DEPS)
 	    -MMD -MP -MF $(@:.po=.pd) $(CFLAGS) $(CFLAGS-$(*F)) -c -o $@ $<
 
 -include $(foreach s,$(PIN_STEMS),$(patsubst %.po,%.pd,$(call pin_objs,$(s))))
+-include $(foreach d,$(sort $(dir $(PIN_STEMS))), \
+	$(patsubst %.po,%.pd,$(call pin_common,$(d))))
 
 ifndef PIN_IN_TREE
 install: all
