@@ -56,6 +56,8 @@ is 'everywhere' "$(values web)" '2 2 2'
 ok 'it can be undone' k rollout undo sts/web
 ok 'and that is rolled out' k rollout status sts/web --timeout=30s
 is 'everywhere, too' "$(values web)" '1 1 1'
+like 'kubectl recognizes the current revision' \
+    "$(k rollout undo sts/web --to-revision=3)" '*skipped rollback*'
 is 'both are remembered' "$(k rollout history sts/web |
     awk '/^[0-9]/ { printf "%s ", $1 }')" '2 3 '
 k patch sts web -p '{"spec":{"updateStrategy":{"rollingUpdate":{

@@ -43,6 +43,8 @@ is 'there' "$(value)" 2
 ok 'it can be undone' k rollout undo ds/log
 ok 'and that is rolled out' k rollout status ds/log --timeout=30s
 is 'there, too' "$(value)" 1
+like 'kubectl recognizes the current revision' \
+    "$(k rollout undo ds/log --to-revision=3)" '*skipped rollback*'
 is 'both are remembered' "$(k rollout history ds/log |
     awk '/^[0-9]/ { printf "%s ", $1 }')" '2 3 '
 

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "sorted.h"
+
 #define NAME_PREFIX_MAX	223	/* upstream's: leaves room for the hash */
 
 static struct pin_target
@@ -111,6 +113,12 @@ create_revision(struct history *h, uint32_t row, struct pin_obj *o)
 	pin_obj_set_str(o, meta, "name", name);
 	pin_obj_set_str(o, meta, "namespace", w->ns);
 	pod_label(o, h->hash_label, pin_str(hash));
+	/* kubectl finds the current revision by comparing the bytes of data. */
+	o = sorted_copy(arena, o);
+	if (o == NULL) {
+		w->failed = PIN_ENOMEM;
+		return;
+	}
 	t = revision_target(o);
 	pin_plan_create(w->plan, &t, o);
 	h->update = revision_of(o);
