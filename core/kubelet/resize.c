@@ -390,7 +390,12 @@ resize_status(const struct kpod *pod, const struct kcontainer *c,
     struct pin_out *o)
 {
 	pin_node has = pin_obj_get(pod->obj, c->spec, "resources");
+	pin_node requests = pin_obj_get(pod->obj, has, "requests");
 
+	if (requests != 0) {
+		pin_out_cstr(o, ",\"allocatedResources\":");
+		pin_obj_write(pod->obj, requests, o);
+	}
 	pin_out_cstr(o, ",\"resources\":");
 	if (c->holds != NULL)
 		pin_out_cstr(o, c->holds);

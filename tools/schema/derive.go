@@ -646,6 +646,8 @@ func readGates(path string) {
 			gates[cur] = strings.HasPrefix(t[i+9:], "true")
 		}
 	}
+	/* Deprecated and off, but the server keeps its field regardless. */
+	gates["InPlacePodVerticalScalingAllocatedStatus"] = true
 }
 
 func main() {
