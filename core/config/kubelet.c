@@ -12,6 +12,7 @@
 #include "lib/quantity/quantity.h"
 
 #define DAY_MS	INT64_C(86400000)
+#define PODS_MAX 1000
 #define PIDS_MAX 4194304	/* the most that Linux accepts */
 
 const struct pin_option pin_kubelet_options[] = {
@@ -46,6 +47,8 @@ const struct pin_option pin_kubelet_options[] = {
 	{ "reserved-memory", PIN_OPT_STRINGS, 0, NULL,
 	    "the NUMA nodes that reserved memory is on: \"0:memory=1Gi\"",
 	    0, 0 },
+	{ "max-pods", PIN_OPT_INT, 0, "110",
+	    "pods that this node runs at once", 1, PODS_MAX },
 	{ "pod-max-pids", PIN_OPT_INT, 0, "0",
 	    "processes and threads in one pod; 0: no limit", 0, PIDS_MAX },
 	{ "swap-behavior", PIN_OPT_STRING, 0, "NoSwap",

@@ -209,6 +209,7 @@ resources_config_read(const struct pin_conf *conf, struct resources_config *out,
 	read_reserved_cpus(&r);
 	read_cpu_manager(&r);
 	read_memory_manager(&r);
+	out->max_pods = (uint32_t)pin_conf_int(conf, "max-pods");
 	out->pod_pids = pin_conf_int(conf, "pod-max-pids");
 	out->limited_swap =
 	    read_choice(&r, "swap-behavior", "NoSwap, LimitedSwap");

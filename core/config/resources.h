@@ -39,6 +39,7 @@ struct resources_config {
 	/* system-reserved plus kube-reserved; cpu in thousandths. */
 	int64_t		 reserved[RESERVED__COUNT];
 	struct cpulist	 reserved_cpus;
+	uint32_t	 max_pods;
 	int64_t		 pod_pids;	/* 0: no limit */
 	int		 limited_swap;
 	struct manager_policy policy;

@@ -106,7 +106,7 @@ judge(const struct kpod *pod, const int64_t has[KRES__COUNT],
 {
 	int64_t used[KRES__COUNT] = { 0 };
 	const struct kpod *p;
-	uint32_t pods = 0;
+	uint32_t pods = 0, max_pods = resources_max_pods(pod->k);
 	int i, clash = 0;
 
 	for (p = pod->k->pods; p != NULL; p = p->next) {
@@ -117,9 +117,8 @@ judge(const struct kpod *pod, const int64_t has[KRES__COUNT],
 			used[i] += p->uses[i];
 		clash |= ports_clash(pod, p);
 	}
-	if (pods >= KUBELET_PODS_MAX)
-		return (too_much("pods", 1, pods, KUBELET_PODS_MAX, reason,
-		    err));
+	if (pods >= max_pods)
+		return (too_much("pods", 1, pods, max_pods, reason, err));
 	for (i = 0; i < KRES__COUNT; i++)
 		if (pod->uses[i] > 0 && pod->uses[i] > has[i] - used[i])
 			return (too_much(names[i], pod->uses[i], used[i],

@@ -25,7 +25,6 @@
 #include "core/loader/loader.h"
 #include "core/pki/kubeconfig.h"
 
-#define KUBELET_PODS_MAX	110	/* advertised, and kept to */
 #define KUBELET_CONTAINERS_MAX	64	/* of one pod */
 #define KUBELET_RUNTIMES_MAX	8
 #define KUBELET_IPS_MAX		4

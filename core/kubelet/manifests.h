@@ -10,7 +10,7 @@
 #include "core/kubelet/kubelet_int.h"
 
 #define MANIFESTS_SCAN_MS	2000
-#define MANIFESTS_MAX		KUBELET_PODS_MAX	/* files */
+#define MANIFESTS_MAX		110	/* files */
 #define MANIFEST_TEXT_MAX	((size_t)1 << 20)
 
 /* manifests.c. Before the first event of the API server: what runs of them

@@ -17,7 +17,7 @@
 #include "core/kubelet/images.h"
 #include "core/kubelet/tasks.h"
 
-#define EVICTIONS_MAX	KUBELET_PODS_MAX	/* of one look at limits */
+#define EVICTIONS_MAX	110	/* of one look at limits; the next goes on */
 
 struct pressure {
 	struct kubelet	*k;

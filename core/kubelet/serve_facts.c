@@ -130,10 +130,10 @@ say_config(const struct serve *sv, struct exchange *ex)
 	    "\"cacheTTL\":\"2m0s\"},\"anonymous\":{\"enabled\":false}},"
 	    "\"authorization\":{\"mode\":\"Webhook\",\"webhook\":{"
 	    "\"cacheAuthorizedTTL\":\"5m0s\",\"cacheUnauthorizedTTL\":"
-	    "\"30s\"}},\"maxPods\":%d,\"nodeStatusReportFrequency\":\"%ds\","
+	    "\"30s\"}},\"nodeStatusReportFrequency\":\"%ds\","
 	    "\"nodeLeaseDurationSeconds\":%d,\"containerLogMaxSize\":\"10Mi\","
 	    "\"containerLogMaxFiles\":2,\"evictionHard\":{", k->log_port,
-	    KUBELET_PODS_MAX, KUBELET_STATUS_MS / 1000, KUBELET_LEASE_S);
+	    KUBELET_STATUS_MS / 1000, KUBELET_LEASE_S);
 	say_thresholds(k, 0, &o);
 	pin_out_cstr(&o, "},\"evictionSoft\":{");
 	say_thresholds(k, 1, &o);

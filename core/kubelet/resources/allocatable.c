@@ -53,6 +53,12 @@ resources_allocatable(const struct kubelet *k, int64_t out[KRES__COUNT])
 		out[i] = out[i] > 0 ? out[i] / KIB * KIB : 0;
 }
 
+uint32_t
+resources_max_pods(const struct kubelet *k)
+{
+	return (k->resources->config.max_pods);
+}
+
 /* The API server turns the quantities into their canonical form. */
 static void
 write_list(struct kubelet *k, const int64_t has[KRES__COUNT],
@@ -62,9 +68,9 @@ write_list(struct kubelet *k, const int64_t has[KRES__COUNT],
 	struct pin_hugepages pools;
 
 	pin_out_printf(o, "{\"cpu\":\"%lldm\",\"memory\":\"%lldKi\","
-	    "\"ephemeral-storage\":\"%lldKi\",\"pods\":\"%d\"",
+	    "\"ephemeral-storage\":\"%lldKi\",\"pods\":\"%u\"",
 	    (long long)has[KRES_CPU], (long long)has[KRES_MEMORY] / KIB,
-	    (long long)has[KRES_STORAGE] / KIB, KUBELET_PODS_MAX);
+	    (long long)has[KRES_STORAGE] / KIB, resources_max_pods(k));
 	hardware_hugepages(k->host, HARDWARE_SYS, &pools);
 	for (uint32_t i = 0; i < pools.n; i++) {
 		hugepages_name(pools.of[i].page_size, name);
@@ -107,6 +113,7 @@ resources_write_config(const struct kubelet *k, struct pin_out *o)
 	for (size_t i = 0; i < PIN_LEN(names); i++)
 		pin_out_printf(o, "\"%s\":\"%s\",", names[i][0],
 		    pin_conf_string(r->conf, names[i][1]));
+	pin_out_printf(o, "\"maxPods\":%u,", r->config.max_pods);
 	pin_out_printf(o, "\"podPidsLimit\":%lld,", pids > 0 ? pids : -1);
 	pin_out_printf(o, "\"memorySwap\":{\"swapBehavior\":\"%s\"},",
 	    pin_conf_string(r->conf, "swap-behavior"));

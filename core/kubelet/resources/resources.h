@@ -22,6 +22,8 @@ void	podresources_close(struct kubelet *);
 void	resources_allocatable(const struct kubelet *, int64_t out[KRES__COUNT]);
 /* The members "capacity" and "allocatable" of the Node's status. */
 void	resources_write(const struct kubelet *, struct pin_out *);
+/* Any thread. How many pods the node admits. */
+uint32_t resources_max_pods(const struct kubelet *);
 /* Loop. Members of /configz, each followed by a comma. */
 void	resources_write_config(const struct kubelet *, struct pin_out *);
 /* extended.c, loop. The Node as the API server has it; NULL: it was deleted. */
