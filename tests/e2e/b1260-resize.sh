@@ -53,6 +53,9 @@ for r in $R; do
 	wait_for 10 gives 35Mi of "pod/$r" "$c0.resources.limits.memory"
 	is "$r: memory" "$(memory "$r")" 36700160
 	is "$r: cpu" "$(quota "$r")" 4000
+	is "$r: the new requests are allocated" \
+	    "$(of "pod/$r" "$c0.allocatedResources")" \
+	    '{"cpu":"25m","memory":"20Mi"}'
 	ok "$r: less" resize "$r" '{"limits":{"cpu":"25m","memory":"25Mi"}}'
 	wait_for 10 gives 25Mi of "pod/$r" "$c0.resources.limits.memory"
 	is "$r: memory again" "$(memory "$r")" 26214400
@@ -69,6 +72,13 @@ for r in $R; do
 	    "$c0.restartCount} {$c0.resources.limits.memory"
 	is "$r: has it" "$(memory "$r-anew")" 41943040
 done
+
+limit=/sys/fs/cgroup/memory.max
+[ ! -d /sys/fs/cgroup/memory ] ||
+    limit=/sys/fs/cgroup/memory/memory.limit_in_bytes
+is 'a container reads its own limit' "$(k exec oci -- cat $limit)" 26214400
+fails 'and cannot change it' k exec oci -- sh -c "echo 20971520 > $limit"
+like 'because the mount is read-only' "$(out)" '*Read-only file system*'
 
 # ---- not now, never --------------------------------------------------------
 cores=$(of node/n1 .status.allocatable.cpu)

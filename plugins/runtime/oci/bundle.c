@@ -185,3 +185,12 @@ oci_bundle(const struct oci_start *s, const char *dir, struct pin_err *err)
 	pin_out_fini(&out);
 	return (rc);
 }
+
+int
+oci_shares_mounts(const struct oci_start *s)
+{
+	for (uint32_t i = 0; i < s->c->nmounts; i++)
+		if ((runtime_mount_asks(s->c, i) & RUNTIME_SHARED) != 0)
+			return (1);
+	return (0);
+}

@@ -400,11 +400,15 @@ spec_make(const struct oci_start *s, const char *dir, struct pin_out *out)
 	record(out, 'O', text);
 	if (!s->o->own_limits)
 		return;
+	/* With shared mounts the view would show up on the node. */
+	if (oci_shares_mounts(s)) {
+		record(out, 'B', "");
+	} else {
+		record(out, 'm', CGROUP_DIR);
+		record(out, 't', OCI_CGROUP_VIEW);
+	}
 	record(out, 'm', CGROUP_DIR "/unified");
 	record(out, 't', CGROUP_DIR);
-	for (uint32_t i = 0; i < s->c->nmounts; i++)
-		if ((runtime_mount_asks(s->c, i) & RUNTIME_SHARED) != 0)
-			record(out, 'B', "");
 	for (uint32_t i = 0; i < s->limits.n; i++)
 		record(out, 'c', s->limits.join[i]);
 }

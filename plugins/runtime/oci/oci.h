@@ -41,6 +41,9 @@ struct oci {
 	const char	*apparmor_default; /* for RuntimeDefault; or NULL */
 };
 
+/* With own_limits, where crun alone still finds the v1 hierarchies. */
+#define OCI_CGROUP_VIEW	"/run/pintle-cgroups"
+
 /* One start, from open to running. */
 struct oci_start {
 	struct oci	*o;
@@ -110,6 +113,8 @@ int	oci_exec_session(struct oci *, const char *id, struct pin_session *,
 
 /* A list that ends in NULL, as an array of JSON. */
 void	oci_put_strings(struct pin_out *, const char *const *);
+/* Whether it has a volume with Bidirectional propagation. */
+int	oci_shares_mounts(const struct oci_start *);
 int	oci_has_terminal(const struct oci_start *);
 int	oci_pod_says(const struct oci_start *, const char *key);
 int	oci_has_cap(const struct oci_start *, const char *cap);

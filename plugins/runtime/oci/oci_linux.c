@@ -269,6 +269,43 @@ put_volumes(const struct oci_start *s, struct pin_out *out)
 	}
 }
 
+/* `file` is CGROUP/HIERARCHY/.../tasks; its group becomes CGROUP/HIERARCHY. */
+static void
+put_v1_group(const char *file, const char *options, struct pin_out *out)
+{
+	char source[OCI_PATH_MAX], target[OCI_PATH_MAX];
+	const char *hierarchy = file + strlen(CGROUP "/");
+	int name_len = (int)strcspn(hierarchy, "/");
+	int group_len = (int)(strrchr(hierarchy, '/') - hierarchy);
+
+	snprintf(source, sizeof(source), OCI_CGROUP_VIEW "/%.*s", group_len,
+	    hierarchy);
+	snprintf(target, sizeof(target), CGROUP "/%.*s", name_len, hierarchy);
+	put_bind(source, target, options, out);
+}
+
+/* A container sees its own cgroups: the JVM, Go and others size their heaps
+ * and thread pools by the limits they read there. */
+static int
+put_cgroups(const struct oci_start *s, struct pin_out *out, struct pin_err *err)
+{
+	const char *type = s->o->own_limits ? "tmpfs" : "cgroup";
+	const char *options = s->c->privileged ? RESTRICTED ",\"rw\"" :
+	    RESTRICTED ",\"ro\"";
+
+	if (s->o->cgroups.kind == CGROUP_NONE)
+		return (PIN_OK);
+	pin_out_printf(out, ",{\"destination\":\"" CGROUP "\",\"type\":\"%s\","
+	    "\"source\":\"%s\",\"options\":[%s]}", type, type, options);
+	if (!s->o->own_limits || oci_shares_mounts(s))
+		return (PIN_OK);
+	if (mkdir(OCI_CGROUP_VIEW, 0755) != 0 && errno != EEXIST)
+		return (pin_err_os(err, PIN_EIO, errno, OCI_CGROUP_VIEW));
+	for (uint32_t i = 0; i < s->limits.n; i++)
+		put_v1_group(s->limits.join[i], options, out);
+	return (PIN_OK);
+}
+
 static int
 put_mounts(const struct oci_start *s, const char *dir, struct pin_out *out,
     struct pin_err *err)
@@ -283,12 +320,9 @@ put_mounts(const struct oci_start *s, const char *dir, struct pin_out *out,
 		    mounts[i].options);
 	put_shm(s, out);
 	put_sysfs(s, out);
-	if (s->o->cgroups.kind == CGROUP_V2)
-		pin_out_printf(out, ",{\"destination\":\"" CGROUP "\",\"type\""
-		    ":\"cgroup\",\"source\":\"cgroup\",\"options\":[\"nosuid\","
-		    "\"noexec\",\"nodev\",\"relatime\",\"%s\"]}",
-		    s->c->privileged ? "rw" : "ro");
-	rc = put_image_volumes(s, dir, out, err);
+	rc = put_cgroups(s, out, err);
+	if (rc == PIN_OK)
+		rc = put_image_volumes(s, dir, out, err);
 	put_volumes(s, out);
 	pin_out_char(out, ']');
 	return (rc);
