@@ -99,6 +99,7 @@ if [ "$long" = all ]; then
 	export VM_ALL
 	tap vm-long vm
 	tap kill-long E2E=tests/e2e/b0203-kill.sh e2e
+	tap away-long E2E=tests/e2e/b1170-server-away.sh e2e
 	tap pods-long E2E=tests/e2e/b1201-pods-left.sh e2e
 	show=-q
 	if command -v debootstrap > /dev/null && [ "$(id -u)" = 0 ]; then

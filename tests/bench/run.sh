@@ -7,7 +7,7 @@
 # figure: ours, the peer's, how many times better ours is, floor, aim, verdict.
 # usage: run.sh [BUILD]     SECONDS_EACH=5 ROUNDS=3 CONF=conf/pintle.conf
 #	BENCH="start idle create get list watch pods grow streams services
-#	    dns proxy node podstart programs"
+#	    dns proxy node podstart probes programs"
 #	KUBE_APISERVER=FILE ETCD=FILE: the reference; else from PATH; "": none
 # Needs curl, wrk, nginx, kubectl, dnsperf, unbound, haproxy; says what it
 # skips. How to read it, and what the reference is given: docs/performance.md.
@@ -210,6 +210,10 @@ load_podstart() {
 	sed -n "s/^$target //p" "$W/podstart"
 }
 
+load_probes() {
+	(cd "$ROOT" && PIN_BUILD=$B sh tests/bench/probes.sh)
+}
+
 load_programs() {
 	if [ "$target" = core ]; then
 		hash=$("$B/tests/bench/hash")
@@ -242,7 +246,7 @@ lacks() {	# LOAD
 	services)
 		command -v nft > /dev/null || echo 'no nft'
 		unshare -n true 2> /dev/null || echo 'needs root on Linux' ;;
-	pods | streams)
+	pods | streams | probes)
 		sh "$ROOT/scripts/kubectl.sh" > /dev/null 2> "$W/err" ||
 		    cat "$W/err" ;;
 	esac

@@ -42,6 +42,9 @@ have() {
 }
 
 launch_pintle() {
+	# The images of the load's pods do not exist: no registry is asked.
+	echo 'registries = ( { name = "*"; blocked = true; } );' \
+	    > "$DIR/registries.conf"
 	"$B/pintle" up --data "$DIR" --listen "127.0.0.1:$PORT" \
 	    --config "$W/pintle.conf" > "$W/log" 2>&1 &
 	pids=$! CA=$DIR/pki/ca.crt
@@ -150,6 +153,7 @@ stop() {
 	for s in $(shims); do
 		kill -9 $(ps -o pid= --ppid "$s") "$s" 2> /dev/null
 	done
+	grep -o " $DIR/[^ ]*" /proc/mounts | sort -r | xargs -r umount -l
 }
 
 # ---- what it uses ----------------------------------------------------------
