@@ -177,7 +177,8 @@ def handler(method: str, work: Callable[[Any], Any]) -> Any:
     answer_class = CLASSES.get(method + "Answer", CLASSES["Empty"])
 
     def serve(request: Any, context: Any) -> Any:
-        failure, answer = instruction("fail", method), {}
+        failure = instruction("fail", method)
+        answer: Json = {}
         if not failure and not (HOME / f"skip.{method}").exists():
             answer = work(request) or {}
         line = json_format.MessageToDict(
