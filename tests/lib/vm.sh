@@ -14,6 +14,8 @@
 
 VM_DEADLINE=300			# seconds to boot, to start, to end
 VM_CMD=300			# seconds a command may take
+# On a busy host the kernel's check of its timer would end in a panic.
+VM_CMDLINE='console=ttyS0 panic=-1 quiet no_timer_check'
 VM_PATH=/bin:/sbin:/usr/bin:/usr/sbin
 
 vm_need() {
@@ -112,10 +114,13 @@ vm_qemu() {
 	VM_API=$PORT
 	: > "$W/console"
 	bg qemu-system-x86_64 -nodefaults -no-user-config -display none \
-	    -no-reboot -m 768 -smp 2 -cpu max \
+	    -no-reboot -m 768 -smp 2,sockets=2 -cpu max \
+	    -object memory-backend-ram,id=m0,size=384M \
+	    -object memory-backend-ram,id=m1,size=384M \
+	    -numa node,cpus=0,memdev=m0 -numa node,cpus=1,memdev=m1 \
 	    -accel "${VM_ACCEL:-tcg,tb-size=256}" \
 	    -kernel "$VM_KERNEL/vmlinuz" -initrd "$W/initrd" \
-	    -append "console=ttyS0 panic=-1 quiet cgroups=$vm_cgroups" \
+	    -append "$VM_CMDLINE cgroups=$vm_cgroups" \
 	    -drive "if=virtio,format=raw,cache=unsafe,file=$W/disk" \
 	    -serial "file:$W/console" -device virtio-net-pci,netdev=n,romfile= \
 	    -netdev "user,id=n$(vm_forward $VM_CTL 80)$(vm_forward $VM_API \

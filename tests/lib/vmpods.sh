@@ -4,6 +4,8 @@
 # cgroups it has (CGROUPS=v1 or v2). Sourced after vm.sh. VM_ALL=yes: also what
 # takes long.
 
+. tests/lib/vmresources.sh
+
 KINDS=''			# programs
 [ "${VM_ALL:-}" != yes ] || KINDS="$PIN_BUILD/tests/kinds/runtime_oci_linux
     $PIN_BUILD/tests/kinds/runtime_process_linux"
@@ -144,10 +146,13 @@ as_shipped() {
 	three_hold default
 	three_hold crun
 	vm_down
-	vm_up "$W/crun.conf"
+	resources_prepare "$W/crun.conf"
+	vm_up "$W/managers.conf"
 	wait_for "$PATIENCE" gives Running of_pod stays-default phase
 	three_end default
 	three_end crun
+	resources_hold crun default
+	[ "${VM_ALL:-}" != yes ] || resources_hold default crun
 	nothing_left
 	vm_down
 }
@@ -159,9 +164,11 @@ by_runc() {
 	three_start runc
 	three_hold runc
 	vm_down
-	vm_up "$W/runc.conf"
+	resources_prepare "$W/runc.conf"
+	vm_up "$W/managers.conf"
 	wait_for "$PATIENCE" gives Running of_pod stays-runc phase
 	three_end runc
+	resources_hold runc runc
 	nothing_left
 	vm_down
 }
