@@ -5,6 +5,7 @@
 # with a kubeconfig: names, forwarding, readiness, bad flags.
 . tests/lib/e2e.sh
 . tests/lib/podnet.sh
+need_kubectl
 need_cmd curl
 need_cmd python3
 command -v crun > /dev/null || skip_all ociruntime 'no crun'

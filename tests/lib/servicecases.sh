@@ -82,6 +82,7 @@ cases_affinity() {
 }
 # A client that goes on from one port.
 cases_udp() {
+	# shellcheck disable=SC2034	# read by services.sh
 	PROTO=UDP
 	ok 'a UDP Service' service dns 'type: NodePort'
 	DNS=$(svc dns clusterIP)

@@ -3,25 +3,41 @@
 #
 # v0003-ipvs -- proxy/ipvs on a kernel that has IPVS and SCTP: cluster IPs, node
 # ports, SCTP, draining. With VM_ALL also the other kinds of Services, IPv6,
-# schedulers, and connections that survive restarts and changes of mode.
+# schedulers, connections that survive restarts and changes of mode, and pods of
+# network/bridge under NetworkPolicies.
 . tests/lib/e2e.sh
 . tests/lib/vm.sh
 . tests/lib/services.sh
 . tests/lib/servicecases.sh
 deadline 1800
+need_kubectl
 vm_need
 need_cmd nft
 need_cmd ip
 need_cmd socat
-PEERS=$PWD/tests/vm/peers
+PEERS=$PWD/tests/lib/vmpeers.sh
 
 ask() { vm "$PEERS ask $*"; }
 serve() { # PROTOCOL
 	vm "$PEERS serve one $1; $PEERS serve two $1"
 }
+# All calls of kubectl share one connection: on a busy host, a TLS handshake in
+# the emulator can take longer than kubectl waits.
+start_node() {
+	vm_up "$W/pintle.conf"
+	bg "$KUBECTL_BIN" proxy --port 0
+	poll 60 grep -o '127.0.0.1:[0-9]*' "$BG_LOG" || bail 'no kubectl proxy'
+	KUBECONFIG=$W/shared.kubeconfig
+	cat > "$KUBECONFIG" <<-Y
+	clusters: [{name: vm, cluster: {server: "http://$(out)"}}]
+	contexts: [{name: vm, context: {cluster: vm}}]
+	current-context: vm
+	Y
+	wait_for "$VM_DEADLINE" k get node n1
+}
 start_mode() { # PLUGIN [OPTION...]
 	proxy_conf "$@"
-	vm_up "$W/pintle.conf"
+	start_node
 }
 # What the kernel has: the scheduler, then POD=WEIGHT for each real server.
 virtual_server() { # PROTOCOL ADDRESS PORT
@@ -92,8 +108,9 @@ cases_endpoint_on_the_node() {
 	ports: [{port: 8080}]
 	endpoints: [{addresses: [$IP]}]
 	Y
-	soon 'node 10.1.1.2' one tcp "$(svc host clusterIP)" 80
-	soon "node $IP" node tcp "$(svc host clusterIP)" 80
+	ON_NODE=$(svc host clusterIP)
+	soon 'node 10.1.1.2' one tcp "$ON_NODE" 80
+	soon "node $IP" node tcp "$ON_NODE" 80
 }
 cases_restart() {
 	HELD="$HELD $(vm "$PEERS hold client $IP $LONG_PORT")"
@@ -137,6 +154,53 @@ cases_other_modes() {
 	soon 'two 10.1.1.2' one tcp "$LONG" 80
 	all_echo with-ipvs-again
 }
+run_pod() { # NAME: it serves, and its network gets that name too
+	ok "pod $1" k run "$1" --image=host --command -- \
+	    socat tcp4-listen:8080,fork "exec:$PEERS answer $1 tcp4"
+	ok 'is ready' k wait "pod/$1" --for=condition=Ready --timeout=300s
+	uid=$(k get pod "$1" -o 'jsonpath={.metadata.uid}')
+	vm "ln -s /run/netns/*-$uid /run/netns/$1"
+}
+reaches() { # SERVER NET PROTOCOL ADDRESS PORT
+	server=$1
+	shift
+	ask "$@" | grep "^$server "
+}
+cases_real_pods() {
+	vm_down
+	proxy_conf ipvs
+	sed -i '/^network = /s/host/bridge/' "$W/pintle.conf"
+	echo 'network-policy = { plugin = "policy"; };' >> "$W/pintle.conf"
+	start_node
+	run_pod front
+	run_pod back
+	ok 'their Service' service back 'type: NodePort, selector: {run: back}'
+	BACK=$(svc back clusterIP)
+	BACK_PORT=$(svc back 'ports[0].nodePort')
+	for net in front back node; do
+		wait_for 120 reaches back $net tcp "$BACK" 80
+	done
+	ok 'by its node port' reaches back client tcp $IP "$BACK_PORT"
+	ok 'an endpoint elsewhere' reaches two front tcp "$LONG" 80
+	ok 'and one on the node' reaches node front tcp "$ON_NODE" 80
+}
+cases_network_policy() {
+	ok 'front and back may talk to each other only' k apply -f - <<-Y
+	apiVersion: networking.k8s.io/v1
+	kind: NetworkPolicy
+	metadata: {name: pair}
+	spec:
+	  podSelector: {}
+	  ingress: [{from: [{podSelector: {}}], ports: [{port: 8080}]}]
+	  egress: [{to: [{podSelector: {}}], ports: [{port: 8080}]}]
+	Y
+	soon silent client tcp $IP "$BACK_PORT"
+	is 'no egress through a Service' "$(ask front tcp "$LONG" 80)" silent
+	is 'nor to one on the node' "$(ask front tcp "$ON_NODE" 80)" silent
+	for net in front back node; do
+		ok "$net is still allowed" reaches back $net tcp "$BACK" 80
+	done
+}
 
 # The kernel loads them when it needs them, as on any host.
 modules=$W/tree/r/lib/modules/0.0.0
@@ -167,6 +231,8 @@ if [ "${VM_ALL:-}" = yes ]; then
 	cases_endpoint_on_the_node
 	cases_restart
 	cases_other_modes
+	cases_real_pods
+	cases_network_policy
 fi
 [ "$E_BAD" = 0 ] || diag "$(vm 'cat /up.log /proc/net/ip_vs')"
 done_testing

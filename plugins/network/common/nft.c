@@ -16,7 +16,9 @@ static const struct {
 	const char	*name, *hook;
 } policy_chains[] = {
 	{ "forward", " { type filter hook forward priority 0; }" },
-	{ "input", " { type filter hook input priority 0; }" },
+	/* After IPVS, which translates at priority 99. */
+	{ "input", " { type filter hook input priority 110; }" },
+	{ "balanced", " { type filter hook postrouting priority 0; }" },
 	{ "policies", "" },
 	{ "from-pods", "" },
 	{ "to-pods", "" },

@@ -145,7 +145,7 @@ static int
 proxy_forwards(const char *proxy)
 {
 	return (strcmp(proxy, "nftables") == 0 ||
-	    strcmp(proxy, "iptables") == 0);
+	    strcmp(proxy, "iptables") == 0 || strcmp(proxy, "ipvs") == 0);
 }
 
 static int
@@ -162,8 +162,8 @@ policy_start(void *self, const struct pin_network_node *node,
 	if (node->proxy != NULL && !proxy_forwards(node->proxy))
 		return (pin_err_set(err, PIN_ECONFIG, "with the proxy %s, "
 		    "traffic through a Service would bypass all policies; use "
-		    "the proxy nftables or iptables, or remove network-policy",
-		    node->proxy));
+		    "the proxy nftables, iptables or ipvs, or remove "
+		    "network-policy", node->proxy));
 	names_make(&p->names, p->env, node->name);
 	p->worker = worker_new(p->env, "NetworkPolicyFailed", sync_rules, p);
 	rc = inventory_open(p->env, node->name, p->worker, &p->inventory, err);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause
  *
- * rules.c -- compiles NetworkPolicies to five chains in the table of bridge:
+ * rules.c -- compiles NetworkPolicies to six chains in the table of bridge:
  *
  *	forward, input	hooks, after the address of a Service is translated
+ *	balanced	a hook for what IPVS sends on, which passes neither
  *	policies	passes replies, and sends the rest through:
  *	from-pods	egress: returns what is allowed, drops the rest
  *	to-pods		the same for ingress
@@ -21,6 +22,7 @@
 #include <string.h>
 
 #include "core/net/ip.h"
+#include "core/net/marks.h"
 #include "plugins/network/common/nft.h"
 
 #define COMMENT_MAX	128		/* nft's limit, with NUL */
@@ -487,7 +489,13 @@ compile_entry(const struct snapshot *s, const char *bridge, struct pin_out *out)
 	    "}\n"
 	    "chain input {\n"
 	    "iifname %s ct status dnat goto policies\n"
-	    "}\n", bridge, bridge, bridge);
+	    "iifname %s ct mark & " CONNECTION_MARK_IPVS " != 0 goto policies\n"
+	    "}\n", bridge, bridge, bridge, bridge);
+	/* Unlike `output`, this hook still knows the input device. */
+	pin_out_cstr(out,
+	    "chain balanced {\n"
+	    "fib saddr type != local goto policies\n"
+	    "}\n");
 	/* Only TCP passes for being established: a UDP flow never ends, and
 	 * would go on to the next pod that gets the same address. */
 	pin_out_cstr(out,

@@ -1,12 +1,12 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-2-Clause
 #
-# peers -- inside a test machine: the network of tests/lib/services.sh, with
+# vmpeers.sh -- inside a test machine: the network of services.sh, with
 # clients and servers like those of tests/lib/peer.py, and SCTP.
-# usage: peers setup
-#	 peers serve NET PROTOCOL	tcp4, udp4, sctp4, tcp6: at port 8080
-#	 peers ask NET PROTOCOL ADDRESS PORT [FROM-PORT]
-#	 peers hold NET ADDRESS PORT	sends what is added to /lines
+# usage: vmpeers.sh setup
+#	 vmpeers.sh serve NET PROTOCOL	tcp4, udp4, sctp4, tcp6: at port 8080
+#	 vmpeers.sh ask NET PROTOCOL ADDRESS PORT [FROM-PORT]
+#	 vmpeers.sh hold NET ADDRESS PORT	sends what is added to /lines
 IP=/usr/bin/ip			# busybox's knows no namespaces
 SILENT_S=10
 ANSWER_BYTES=64			# padded, so that a client knows the end
