@@ -83,10 +83,11 @@ static void
 clear_line(const char *line, const char *agent, struct pin_out *o,
     struct pin_out *unused)
 {
-	int name = (int)strcspn(line + 1, " ");
 	size_t len = strlen(agent);
 
 	if (line[0] == ':' && strncmp(line + 1, agent, len) == 0) {
+		int name = (int)strcspn(line + 1, " ");
+
 		pin_out_printf(o, ":%.*s - [0:0]\n", name, line + 1);
 		pin_out_printf(unused, "-X %.*s\n", name, line + 1);
 	} else if (strncmp(line, "-A ", 3) == 0 && strncmp(line + 3, agent,
