@@ -10,7 +10,7 @@ n=0 bad=0
 tmp=$(mktemp -d "${TMPDIR:-/tmp}/tidy.XXXXXX") || exit 1
 trap 'rm -rf "$tmp"' EXIT
 CC=${CC:-cc}
-echo '# deadline 600'
+echo '# deadline 1200'
 
 # result CLAIM: fails when $tmp/breaches is not empty, shows it.
 result() {

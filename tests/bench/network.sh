@@ -145,7 +145,8 @@ load_proxy() {
 # ---- node
 
 load_node() {
-	bridge_config oci
+	sed -f scripts/bridge.sed -e 's/plugin = "process"/plugin = "oci"/' \
+	    conf/pintle.conf > "$W/bridge.conf"
 	start_pintle "$W/bridge.conf"
 	poll 30 gives 10.96.0.1 python3 tests/lib/dnsask.py 10.96.0.10 53 \
 	    kubernetes.default.svc.cluster.local || give_up 'no DNS'
