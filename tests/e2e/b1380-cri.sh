@@ -5,6 +5,7 @@
 # shellcheck disable=SC2016	# scripts for the containers' shells
 . tests/lib/e2e.sh
 . tests/lib/containerd.sh
+need_kubectl
 cri_setup "$0"
 deadline 600
 containerd_start

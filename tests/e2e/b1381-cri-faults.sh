@@ -5,6 +5,7 @@
 # the agent and of their sandbox; logs and images do not fill the disk.
 . tests/lib/e2e.sh
 . tests/lib/containerd.sh
+need_kubectl
 cri_setup "$0"
 deadline 400
 registry_start closed auth

@@ -9,7 +9,7 @@ need_kubectl
 
 run_on_node() { # NAME
 	k run "$1" --image=host --overrides='{"spec":{"nodeName":"n1"}}' \
-	    --command -- sleep 1000
+	    --command -- tail -f /dev/null
 }
 
 # shellcheck disable=SC2016
