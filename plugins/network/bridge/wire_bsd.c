@@ -26,13 +26,14 @@ wire_base(const struct bridge *b, const struct pin_cidr *own, uint32_t nown,
 
 int
 wire_make(const struct bridge *b, const struct net_pod *p,
-    const struct pin_ip *gateways, uint32_t mtu, char netns[256],
-    struct pin_err *err)
+    const struct pin_ip *gateways, uint32_t mtu, const char *userns,
+    char netns[256], struct pin_err *err)
 {
 	(void)b;
 	(void)p;
 	(void)gateways;
 	(void)mtu;
+	(void)userns;
 	(void)netns;
 	return (wire_can(err));
 }
