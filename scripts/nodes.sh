@@ -43,6 +43,9 @@ up)
 		ip netns add "$name"
 		ip link add "$link-$i" type veth peer name eth0 netns "$name"
 		ip link set "$link-$i" master "$link" up
+		# With br_netfilter, a packet for a node port whose endpoint is
+		# on the sender's machine leaves by the port it came in by.
+		ip link set "$link-$i" type bridge_slave hairpin on
 		ip -n "$name" link set lo up
 		ip -n "$name" addr add "$net.$i/24" dev eth0
 		ip -n "$name" link set eth0 up

@@ -47,6 +47,15 @@ reached() { # POD: how many it reaches
 for pod in $(k get pods -o 'jsonpath={.items[*].metadata.name}'); do
 	wait_for 10 gives 6 reached "$pod"
 done
+
+# The first node sends this connection back by the link it came from.
+pod=$(k get pods --field-selector spec.nodeName=node2 \
+    -o 'jsonpath={.items[0].metadata.name}')
+k label pod "$pod" alone=yes > "$W/out"
+k expose pod "$pod" --name alone --type NodePort --port "$number" > "$W/out"
+node_port=$(k get service alone -o 'jsonpath={.spec.ports[0].nodePort}')
+wait_for 30 gives 200 from "$pod" "192.0.2.10:$node_port"
+
 policy deny 'podSelector: {}' | apply_input
 is 'every node enforces a NetworkPolicy' "$(grep Warning "$W/apply")" ''
 
