@@ -18,6 +18,9 @@ void	 pin_os_thread_name(const char *name);	/* of the calling thread */
  * processor soon after it wakes, also where everybody wants it. Its share
  * stays what it is. Where that cannot be said to the system, nothing. */
 void	 pin_os_thread_prompt(void);
+/* The calling thread does not preempt the one that wakes it, so on a busy
+ * machine it finds several messages at once. Also just a hint. */
+void	 pin_os_thread_batch(void);
 long	 pin_os_cores(void);		/* processors that run, at least 1 */
 int	 pin_os_random(void *buf, size_t len);
 ssize_t	 pin_os_pwritev(int fd, const struct iovec *, int n, off_t at);

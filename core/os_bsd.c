@@ -17,6 +17,11 @@
 #include "core/os.h"
 
 void
+pin_os_thread_batch(void)
+{
+}
+
+void
 pin_os_thread_prompt(void)
 {
 }

@@ -53,6 +53,18 @@ pin_os_thread_prompt(void)
 	(void)syscall(SYS_sched_setattr, 0, &a, 0);
 }
 
+void
+pin_os_thread_batch(void)
+{
+	struct sched_param none = { 0 };
+	int policy;
+
+	/* A policy that the administrator chose stays. */
+	if (pthread_getschedparam(pthread_self(), &policy, &none) == 0 &&
+	    policy == SCHED_OTHER)
+		(void)pthread_setschedparam(pthread_self(), SCHED_BATCH, &none);
+}
+
 long
 pin_os_cores(void)
 {

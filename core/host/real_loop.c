@@ -271,16 +271,38 @@ real_loop_open(struct pin_host *h, struct pin_loop **out, struct pin_err *err)
 	return (PIN_OK);
 }
 
+/* The loops that every write wakes. Answers wait for the prompt ones. */
+static void
+hint_scheduling(const char *name)
+{
+	static const struct {
+		const char	*name;
+		int		 batches, is_prompt;
+	} loops[] = {
+		{ .name = "state", .batches = 1, .is_prompt = 1 },
+		{ .name = "log", .is_prompt = 1 },
+		{ .name = "apply", .batches = 1 },
+		{ .name = "scheduler", .batches = 1 },
+		{ .name = "controllers", .batches = 1 },
+	};
+
+	for (size_t i = 0; i < PIN_LEN(loops); i++) {
+		if (strcmp(name, loops[i].name) != 0)
+			continue;
+		if (loops[i].batches)
+			pin_os_thread_batch();
+		if (loops[i].is_prompt)
+			pin_os_thread_prompt();
+	}
+}
+
 static void *
 loop_thread(void *arg)
 {
 	struct pin__real_loop *l = arg;
 
 	pin_os_thread_name(l->base.name);
-	/* Every write goes through these two, and answers wait for it. */
-	if (strcmp(l->base.name, "state") == 0 ||
-	    strcmp(l->base.name, "log") == 0)
-		pin_os_thread_prompt();
+	hint_scheduling(l->base.name);
 	real_loop_run(&l->base);
 	return (NULL);
 }
