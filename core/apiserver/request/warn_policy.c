@@ -49,7 +49,7 @@ count_nodes(struct request *r, struct census *census)
 	range.start = store_key(r->arena, r->schema, nodes, PIN_STR_NONE,
 	    PIN_STR_NONE);
 	end = pin_arena_strndup(r->arena, range.start.p, range.start.len);
-	if (end == NULL)
+	if (end == NULL || range.start.len == 0)
 		return;
 	end[range.start.len - 1]++;
 	range.end = (struct pin_str){ end, range.start.len };
