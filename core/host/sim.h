@@ -35,6 +35,8 @@ PIN_API struct pin_host *pin_sim_host(struct pin_sim *, uint32_t machine);
  * PIN_EAGAIN. until NULL: until one of the other two. */
 PIN_API int	 pin_sim_run(struct pin_sim *, int (*until)(void *arg),
     void *arg, uint64_t max_ms);
+/* Lets this much time pass, even if nothing happens in it. */
+void		 pin_sim_run_ms(struct pin_sim *, uint64_t ms);
 PIN_API uint64_t pin_sim_now(struct pin_sim *);		/* ns; callbacks too */
 PIN_API uint64_t pin_sim_steps(struct pin_sim *);	/* callbacks run */
 PIN_API uint64_t pin_sim_trace_hash(struct pin_sim *);

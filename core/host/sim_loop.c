@@ -349,6 +349,15 @@ pin_sim_run(struct pin_sim *s, int (*until)(void *), void *arg,
 	}
 }
 
+void
+pin_sim_run_ms(struct pin_sim *s, uint64_t ms)
+{
+	uint64_t end = s->now + ms * PIN__MS;
+
+	if (pin_sim_run(s, NULL, NULL, ms) == PIN_EAGAIN)
+		s->now = end;
+}
+
 /* ---- the host's operations ------------------------------------------ */
 
 int

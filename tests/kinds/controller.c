@@ -581,7 +581,7 @@ let_time_pass(struct tale *t)
 
 	for (i = 0; i < 20 && (ms = t->requeue_ms) > 0; i++) {
 		t->requeue_ms = 0;
-		pin_sim_wall_step(t->sim, 0, (int64_t)ms * 1000000);
+		pin_sim_run_ms(t->sim, ms);
 		keys_due(t);
 		tell_all(t);
 		work(t, 0);
