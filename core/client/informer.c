@@ -37,6 +37,7 @@ struct informer {
 	uint32_t	 by_event;	/* revision is an event's, so others
 					 * of it may still have to come */
 	uint32_t	 failed;
+	uint32_t	 was_forbidden;		/* the last watch */
 	uint32_t	 meta;		/* keeps stubs only */
 	uint32_t	 pad;
 	uint64_t	 begun_ns;
@@ -455,6 +456,12 @@ informer_refused(struct informer *inf, const struct client_answer *a)
 	    (const char *)a->buf->data + a->off : "", a->len };
 	char say[320];
 
+	/* A missing right may last for ever; one line in the log is enough. */
+	if (a->status == 403 && inf->was_forbidden) {
+		inf->count.errors++;
+		inf->failed = 1;
+		return;
+	}
 	snprintf(say, sizeof(say), "watch refused: %d: %.*s", (int)a->status,
 	    body.len < 200 ? (int)body.len : 200, body.p);
 	informer_fail(inf, say);
@@ -474,6 +481,7 @@ informer_done(struct client_call *call, const struct client_answer *a)
 		return;			/* the client closes */
 	if (a->rc == PIN_OK && a->status != 200)
 		informer_refused(inf, a);
+	inf->was_forbidden = a->status == 403;
 	/* A watch that has lived ends in peace: go on at once. */
 	if (!inf->failed && a->rc == PIN_OK && pin_host_now(inf->all->host) -
 	    inf->begun_ns > LIVED_NS) {
