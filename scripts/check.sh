@@ -50,6 +50,12 @@ tap() { # STAGE MAKE-ARGS...
 	[ "$(wc -l < "$res")" -gt "$before" ] || echo "$st 0 0 1 0" >> "$res"
 	return 1
 }
+# The end-to-end tests mostly wait, so later stages are built meanwhile, at the
+# lowest priority. Those stages build again, and report what went wrong.
+build_ahead() {
+	! wanted asan-build || nice -n 19 $MAKE -s SAN=address,undefined tests
+	! wanted tsan-build || nice -n 19 $MAKE -s SAN=thread tests
+}
 finish() {
 	$MAKE -s build/tools/taprun &&
 	    exec build/tools/taprun -T "$res"
@@ -74,7 +80,9 @@ if wanted e2e && ls tests/e2e/*.sh > /dev/null 2>&1; then
 		sh scripts/debian-image.sh "$recipe" > /dev/null || :
 	done
 fi
+! wanted e2e || build_ahead > /dev/null 2>&1 &
 tap e2e e2e
+wait
 if wanted vm; then
 	sh scripts/kernel.sh > /dev/null || :
 fi
